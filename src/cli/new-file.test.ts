@@ -46,10 +46,15 @@ test('the optional members of a generated target work once they are enabled (nig
   const { file } = await writeNewFile('target', join(dir, 'declared'));
   const [head, tail = ''] = readFileSync(file, 'utf8').split('Once a run passes');
   writeFileSync(file, head + tail.replaceAll(/^ {2}\/\/ /gm, ''));
-  const { verdict, dir: run } = await fuzz({ target: file, timeLimit: 15, seed: 1, store: dir });
-  expect(verdict).toMatchObject({ valid: true });
-  const { knobs, faults } = JSON.parse(readFileSync(join(run, 'results.json'), 'utf8'));
+  const run = async (flags) => {
+    const result = await fuzz({ target: file, timeLimit: 6, seed: 1, store: dir, ...flags });
+    expect(result.verdict).toMatchObject({ valid: true });
+    return JSON.parse(readFileSync(join(result.dir, 'results.json'), 'utf8'));
+  };
+  const { knobs } = await run({});
   expect(JSON.stringify(knobs)).toContain('--wal_autocheckpoint=1');
+  // The plain schedule changes the membership late, so a short run does so only on an idle machine.
+  const { faults } = await run({ nemesis: ['member'] });
   expect(faults).toContainEqual(expect.objectContaining({ kind: 'member', bitten: true }));
 });
 
