@@ -12,6 +12,7 @@ import type { RunDirectory } from '../../history/store.ts';
 import type { History } from '../../history/event.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { LogTime } from './log-times.ts';
+import { DEFAULT_PANIC_PATTERNS, FATAL_PATTERNS, findPanic } from './panics.ts';
 import { nodeLogs, readLines } from './run-logs.ts';
 
 export interface LogExcerpt {
@@ -68,7 +69,7 @@ export async function readLogExcerpt(
     const records = times.get(node) ?? [];
     const total = records.at(-1)?.lines ?? 0;
     const before = records.findLast(({ time }) => time <= focus.timeNs)?.lines ?? 0;
-    const fatalLine = getFatalLine(node, outcome);
+    const fatalLine = await findFatalLine(node, file, outcome);
     const wanted = Math.max(
       limit,
       (fatalLine ?? focus.lines?.[node] ?? before) + Math.floor(limit * AFTER_SHARE),
@@ -91,9 +92,17 @@ export async function readLogExcerpt(
 }
 
 /** Thousands of lines of stack traces may separate the fatal line from the exit. */
-function getFatalLine(node: NodeName, { anomalies }: Outcome): number | undefined {
+async function findFatalLine(
+  node: NodeName,
+  file: string,
+  { anomalies }: Outcome,
+): Promise<number | undefined> {
   const crash = anomalies.find(({ type, detail }) => type === 'crash' && detail?.['node'] === node);
-  return crash?.detail?.['fatalLine'] as number | undefined;
+  if (crash === undefined) return undefined;
+  const stored = crash.detail?.['fatalLine'] as number | undefined;
+  // The runs of earlier builds do not store the line.
+  const patterns = [...DEFAULT_PANIC_PATTERNS, ...FATAL_PATTERNS];
+  return stored ?? (await findPanic(node, readLines(file), patterns, false))?.line;
 }
 
 /** Masks secrets before it truncates the line, because half of a secret would not be recognized. */

@@ -146,7 +146,8 @@ test('the excerpt of each crashed node has its fatal line, however long the stac
     type: 'crash',
     why: '',
     operations: [],
-    detail: { node, fatalLine: line },
+    // The crash of db1 is stored as by an earlier build.
+    detail: node === 'db1' ? { node } : { node, fatalLine: line },
   }));
   const { nodes = [] } =
     (await excerpt([{ type: 'exit', node: 'db1', time: 10e6 }], crashes)) ?? {};
