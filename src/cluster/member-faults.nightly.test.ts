@@ -21,6 +21,14 @@ test('a node that cannot leave is not emptied', async () => {
   expect(results.starts).toEqual(['first']);
 });
 
+test.for(['leave', 'add'])('member:%s reports why a node did not leave', async (shape) => {
+  const { faults } = await changeMembers(dir, ['refuses'], { shape });
+  expect(faults[0]).toMatchObject({
+    bitten: false,
+    error: expect.stringMatching(/did not leave within 10 s \(last error: .*HTTP status 502/),
+  });
+});
+
 test('a replaced node is restarted if it must request its own removal', async () => {
   const results = await changeMembers(dir, ['asks-itself'], { shape: 'replace' });
   expect(results.valid).toBe(true);

@@ -111,6 +111,8 @@ export interface Members {
   remove(node: NodeName): Work<void>;
   /** Stops a node that has left and empties its directory. The next `join` starts it. Only real clusters have this. */
   erase?(node: NodeName): Work<void>;
+  /** Returns why the target's latest attempt to add or remove the node failed. Only real clusters have this. */
+  getLastError?(node: NodeName): string | undefined;
   /** Tells the run that a node will not be a member again. Only real clusters have this. */
   reportMissing?(node: NodeName, problem: string): void;
 }

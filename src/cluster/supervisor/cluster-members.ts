@@ -7,7 +7,11 @@ import { nodeId } from '../../base/node-name.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import { abortAfter, sleep, waitAtMost, waitUntil } from '../../base/timers.ts';
 import type { Members, MemberTraits } from '../../nemesis/fault-site.ts';
-import { JOIN_TIMEOUT_MS, LEAVE_TIMEOUT_MS } from '../../nemesis/kinds/member-restoration.ts';
+import {
+  describeProblem,
+  JOIN_TIMEOUT_MS,
+  LEAVE_TIMEOUT_MS,
+} from '../../nemesis/kinds/member-restoration.ts';
 import { fromPromise, type Work } from '../../nemesis/work.ts';
 import type { Exit } from '../driver.ts';
 import { findNode } from '../find-node.ts';
@@ -186,11 +190,14 @@ export class ClusterMembers implements Members {
     });
   }
 
+  getLastError(node: NodeName): string | undefined {
+    return this.#absences.get(node)?.lastError;
+  }
+
   reportMissing(node: NodeName, problem: string): void {
     const { isBuiltIn, returnsEmpty } = this.#traits as MemberTraits;
     if (isBuiltIn) return;
-    const error = this.#absences.get(node)?.lastError;
-    const text = `${node} ${problem}${error === undefined ? '' : ` (last error: ${error})`}`;
+    const text = describeProblem(this, node, problem);
     this.#context.emit({ type: 'missing', node, text, returnsEmpty });
   }
 

@@ -4,12 +4,14 @@
  */
 import { nodeId } from '../../base/node-name.ts';
 import type { NodeName } from '../../base/operation.ts';
-import type { ActiveFault, FaultSite, Restorer } from '../fault-site.ts';
+import type { ActiveFault, FaultSite, Members, Restorer } from '../fault-site.ts';
 import { all, startWork, type Work } from '../work.ts';
 
 /** How long a node may take to join and start serving, and to leave. */
 export const JOIN_TIMEOUT_MS = 15_000;
 export const LEAVE_TIMEOUT_MS = 10_000;
+const DID_NOT_JOIN = `did not join within ${JOIN_TIMEOUT_MS / 1000} s`;
+export const DID_NOT_LEAVE: string = `did not leave within ${LEAVE_TIMEOUT_MS / 1000} s`;
 /** How long `join` may reject for a node that is perhaps still a member, before that node is removed for certain. */
 const CONFIRM_TIMEOUT_MS = 5_000;
 /** The network counts as healed after this time without an outage, so that two consecutive faults count as one. */
@@ -29,6 +31,12 @@ export interface Outages {
 interface AddedNode {
   readonly active: ActiveFault;
   readonly awaitJoin: () => Work<boolean>;
+}
+
+/** Adds the target's own error, which tells a mistake in the target from a refusal by the system. */
+export function describeProblem(members: Members, node: NodeName, problem: string): string {
+  const error = members.getLastError?.(node);
+  return `${node} ${problem}${error === undefined ? '' : ` (last error: ${error})`}`;
 }
 
 export class MemberRestoration implements Restorer {
@@ -108,11 +116,11 @@ export class MemberRestoration implements Restorer {
     const { members } = this.#site;
     const hasJoined = yield* awaitJoin();
     active.counters['joined'] = hasJoined ? 1 : 0;
+    if (!hasJoined) active.error = describeProblem(members, node, DID_NOT_JOIN);
     const hasLeft = yield* this.#retryAfterOutages(() => members.leave(node));
     this.#added.delete(node);
     active.counters['dismissed'] = hasLeft ? 1 : 0;
-    if (!hasJoined) active.error = `${node} did not join within ${JOIN_TIMEOUT_MS / 1000} s`;
-    else if (!hasLeft) active.error = `${node} did not leave within ${LEAVE_TIMEOUT_MS / 1000} s`;
+    if (hasJoined && !hasLeft) active.error = describeProblem(members, node, DID_NOT_LEAVE);
     // A node that is still a member keeps running, because the quorum may depend on it.
     if (hasLeft || !hasJoined) yield* members.remove(node);
   }

@@ -1,6 +1,6 @@
 /**
- * Membership changes. A change that is refused, or that times out because other faults block it, counts as ineffective
- * rather than as an error.
+ * Membership changes. A change that is refused, or that times out because other faults block it, counts as ineffective,
+ * and does not fail the run.
  *
  * | shape | on injection | on heal |
  * | --- | --- | --- |
@@ -19,7 +19,7 @@ import type { FaultKindSpec } from '../kind.ts';
 import type { ActiveFault, FaultSite, Restorer } from '../fault-site.ts';
 import type { Link, Selector } from '../selection.ts';
 import { all, fromSync, startWork, type Work } from '../work.ts';
-import { JOIN_TIMEOUT_MS } from './member-restoration.ts';
+import { describeProblem, DID_NOT_LEAVE, JOIN_TIMEOUT_MS } from './member-restoration.ts';
 
 type Change = (active: ActiveFault, site: FaultSite, restorer: Restorer) => Work<void>;
 
@@ -146,7 +146,13 @@ function* leave(active: ActiveFault, site: FaultSite, restorer: Restorer): Work<
   const leaveResults = yield* all(names.map((name) => site.members.leave(name)));
   active.nodes = names.filter((_, i) => leaveResults[i] === true);
   active.counters['left'] = active.nodes.length;
-  active.undo = () => rejoin(active, site, restorer, names, active.nodes);
+  // The return of the node discards the target's error.
+  const isRefused = active.nodes.length === 0 && !(yield* site.members.describe()).isBuiltIn;
+  const refusal = isRefused && describeProblem(site.members, names[0] as NodeName, DID_NOT_LEAVE);
+  active.undo = function* () {
+    yield* rejoin(active, site, restorer, names, active.nodes);
+    if (refusal) active.error ??= refusal;
+  };
 }
 
 function* replace(active: ActiveFault, site: FaultSite, restorer: Restorer): Work<void> {
