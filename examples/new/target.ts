@@ -73,6 +73,9 @@ const target: Target = {
 
   /* Once a run passes, adapt and enable these members one at a time, as the line `not tested` suggests. */
 
+  /* Enable this only if your system has no failover, like the tiny store. A run then never removes the first node. */
+  // fixedLeader: true,
+
   /* If acknowledged writes survive a crash, a run also kills all nodes at once. Otherwise, declare 'memory'. */
   // survives: { data: 'disk' },
 

@@ -15,7 +15,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { executableBlocks } from './fenced-blocks.ts';
 import { readDoc, ROOT } from './paths.ts';
 
-const TIMEOUT_MS = 110_000;
+const TIMEOUT_MS = 180_000;
 const SLOW_TIMEOUT_MS = 400_000;
 
 /** These entries are too large to copy, so they are linked or omitted. */

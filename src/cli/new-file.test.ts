@@ -46,7 +46,7 @@ test('the optional members of a generated target work once they are enabled (nig
   const { file } = await writeNewFile('target', join(dir, 'declared'));
   const [head, tail = ''] = readFileSync(file, 'utf8').split('Once a run passes');
   writeFileSync(file, head + tail.replaceAll(/^ {2}\/\/ /gm, ''));
-  const run = async (flags) => {
+  const run = async (flags: object) => {
     const result = await fuzz({ target: file, timeLimit: 6, seed: 1, store: dir, ...flags });
     expect(result.verdict).toMatchObject({ valid: true });
     return JSON.parse(readFileSync(join(result.dir, 'results.json'), 'utf8'));
