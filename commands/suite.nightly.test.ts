@@ -32,11 +32,27 @@ describe.skipIf(skipReason !== undefined)(
 
     test('a quiet period has no fault', async () => {
       const compose = await create('quiet', {
-        anytime_live: `sleep 1; "$ANTITHESIS_STOP_FAULTS" 4
+        // The only request waits for a pause, because an earlier one could postpone all of them.
+        anytime_live: `mkdir /tmp/once || exit 0
+while timeout 1 redis-cli -h redis ping; do sleep 0.1; done
+"$ANTITHESIS_STOP_FAULTS" 4
 for i in 1 2 3 4 5 6 7 8; do timeout 1 redis-cli -h redis ping || exit 1; sleep 0.2; done`,
       });
-      const { code, stdout } = await fuzz(compose, '--suite --time-limit 8 --nemesis pause');
+      const flags = '--suite --time-limit 14 --failover 4 --nemesis pause';
+      const { code, stdout, results } = await fuzz(compose, flags);
       expect(code, stdout).toBe(0);
+      // The pause was planned to outlast the failover.
+      expect(results.faults[0]?.counters['stoppedMs']).toBeLessThan(4000);
+    });
+
+    test('the summary says if quiet periods have postponed every fault', async () => {
+      const compose = await create('always-quiet', {
+        anytime_live: '"$ANTITHESIS_STOP_FAULTS" 30',
+      });
+      const flags = '--suite --time-limit 10 --nemesis pause --nemesis-interval 6';
+      const { code, stdout } = await fuzz(compose, flags);
+      expect(code, stdout).toBe(2);
+      expect(stdout).toMatch(/postponed\s+every\s+fault/);
     });
 
     test('a driver that ignores signals is killed before the ending', async () => {

@@ -60,6 +60,7 @@ export class SuiteRun {
   #stopped: Promise<void> | undefined;
   /** Whether commands were still running when the time for them was up. */
   #hasOverrun = false;
+  #hasStoppedFaults = false;
 
   constructor(parts: SuiteParts, prepared: PreparedSuite) {
     const { plan, commands } = parts;
@@ -136,6 +137,7 @@ export class SuiteRun {
   async #stopFaults(run: RunControls, seconds: number): Promise<void> {
     const { system } = this.#parts;
     const resume = run.suspendFaults();
+    this.#hasStoppedFaults = true;
     await this.#waitUntil(() => !run.isFaulty());
     system.at(system.nowNs() + seconds * 1e9, resume);
   }
@@ -160,7 +162,7 @@ export class SuiteRun {
   }
 
   async #conclude(): Promise<void> {
-    const { collector, log } = this.#parts;
+    const { collector, log, plan } = this.#parts;
     await this.#stopped;
     await collector.flush();
     const { activeNs } = collector;
@@ -169,6 +171,11 @@ export class SuiteRun {
     if (collector.withoutLibrary.size > 0)
       this.#note(
         `an SDK in ${[...collector.withoutLibrary].join(', ')} did not load the native library, which needs x86-64 and, in Go, cgo; its random numbers are not seeded, and processes that start simultaneously within one command or service may overwrite each other's assertions`,
+      );
+    // A longer run, which is the usual remedy, does not help if the quiet periods overlap.
+    if (this.#hasStoppedFaults && plan.faults.length > 0 && this.#firstFaultNs() === undefined)
+      this.#note(
+        'the commands call $ANTITHESIS_STOP_FAULTS so often that it postponed every fault',
       );
     log.record('end', { activeNs });
   }
