@@ -535,21 +535,31 @@ function registersBreak({ all }: Calls, how: 'own' | 'pram' | 'causal'): boolean
   return overwritten || (how !== 'own' && again);
 }
 
+/** Leaves out the sets that were never read, because a verdict would name those instead of a stale read. */
+function mayBeStale(history: History, property: Property): boolean {
+  const reads = history.events.filter(({ f, type }) => f === 'read' && type === 'ok');
+  const events = history.events.filter(
+    ({ f, key }) => f !== 'append' || reads.some((read) => read.key === key),
+  );
+  const verdict = checkProperty({ ...history, events }, property);
+  return verdict.valid === 'unknown' && verdict.why.includes('may be stale');
+}
+
 describe.each(REFERENCES)('%s (%#)', (name, shaky, wrong) => {
   test('agrees with the reference implementation', () => {
     const r = random(20);
+    const property = findProperty(name) as Property;
     const seen = { true: 0, false: 0 };
     for (let i = 0; i < HISTORIES; i++) {
       const history = randomHistory(r, shaky);
-      const verdict = checkProperty(history, findProperty(name) as Property);
+      const verdict = checkProperty(history, property);
       const expected = wrong(toCalls(history));
       // The references assume that every read is up to date, which holds if all are marked as final.
-      const mayBeStale = verdict.valid === 'unknown' && verdict.why.includes('may be stale');
-      if (mayBeStale) {
+      if (verdict.valid === 'unknown' && mayBeStale(history, property)) {
         const events = history.events.map((event) =>
           event.f === 'enqueue' ? event : { ...event, final: true as const },
         );
-        const marked = checkProperty({ ...history, events }, findProperty(name) as Property);
+        const marked = checkProperty({ ...history, events }, property);
         expect([expected, marked.valid]).toEqual([true, false]);
         continue;
       }
