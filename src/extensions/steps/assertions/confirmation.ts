@@ -2,7 +2,7 @@
 import { duration } from '../../../base/format.ts';
 import type { Trace } from '../../../checkers/steps/step-events.ts';
 import { GRACE_MS } from '../budget.ts';
-import { poll } from '../clock.ts';
+import { awaitUnless, poll } from '../clock.ts';
 import type { Executor } from '../schedules/executor.ts';
 import { REPLAYS } from '../schedules/explorer.ts';
 import type { Performed } from '../schedules/performed.ts';
@@ -116,6 +116,9 @@ export class Confirmation {
     for (const [original, assertion] of suspects) {
       const fails = ({ key, load = [] }: Performed): boolean =>
         statuses.get(key).pending === assertion || load.some(fails);
+      // After a quick restart, the latest observation may still be one from before the kill.
+      if (trials.length === 0 && this.interrupted.has(original))
+        await awaitUnless(relay.clock, statuses.inspect(original.key), () => this.#isCancelled());
       const times = fails(original) && trials.length === 0 ? REPLAYS : 1;
       trials.push({
         runs: [original, ...(await this.#replay(original, times, fails, settleMs + GRACE_MS))],
@@ -173,13 +176,17 @@ export class Confirmation {
   }
 
   async #waitWhile(mustWait: () => boolean, timeoutMs: number): Promise<void> {
-    const { relay, isStopped } = this.#options;
+    const { relay } = this.#options;
     const isDone = async (): Promise<boolean> => {
       await relay.services.revive();
       await this.#oracle.observe();
       return !mustWait();
     };
-    const isCancelled = (): boolean => isStopped() || this.#getWaitMs() === 0;
+    const isCancelled = (): boolean => this.#isCancelled();
     await poll(relay.clock, isDone, { intervalMs: POLL_MS, timeoutMs, isCancelled });
+  }
+
+  #isCancelled(): boolean {
+    return this.#options.isStopped() || this.#getWaitMs() === 0;
   }
 }
