@@ -24,7 +24,8 @@ export async function changeMembers(
   );
   const flags = '--seed 1 --time-limit 2 --rate 200 --concurrency 3 --keys 2 --json'.split(' ');
   const argv = ['fuzz', '--target', TARGET, '--nemesis', nemesis, '--store', dir, ...flags];
-  const { stdout, stderr } = await start(argv, { BEHAVIOUR: behaviour.join() }).ended;
+  const env = { BEHAVIOUR: behaviour.join(), PGPASSWORD: 'correct-horse-battery' };
+  const { stdout, stderr } = await start(argv, env).ended;
   expect(stdout, stderr).toContain('"valid"');
   const readLog = (node: string): string[] =>
     readFileSync(join(dir, `latest/nodes/${node}.log`), 'utf8')

@@ -29,6 +29,11 @@ test.for(['leave', 'add'])('member:%s reports why a node did not leave', async (
   });
 });
 
+test('the reported error has no secrets', async () => {
+  const { faults } = await changeMembers(dir, ['quotes-secrets'], { shape: 'leave' });
+  expect(faults[0]?.error).toContain('(last error: ctl *** token=***)');
+});
+
 test('a replaced node is restarted if it must request its own removal', async () => {
   const results = await changeMembers(dir, ['asks-itself'], { shape: 'replace' });
   expect(results.valid).toBe(true);

@@ -22,6 +22,8 @@ export type Behaviour =
   | 'declares'
   /** The removal is refused. */
   | 'refuses'
+  /** The error of the removal quotes secrets. */
+  | 'quotes-secrets'
   /** The target sends the request to the leaving node instead of the first. */
   | 'asks-itself'
   /** The removal discards all values. */
@@ -103,6 +105,8 @@ const target: Target = {
     join: async (node, signal) =>
       void (await send(`${locate(node)}/join/${node.name}`, '', signal)),
     async leave(node, signal, recipient) {
+      if (has('quotes-secrets'))
+        throw new Error(`ctl ${process.env['PGPASSWORD']} token=t0ken1234`);
       const usual = has('asks-itself') ? locate(node) : locatePrimary(node);
       const url = recipient === undefined ? usual : locate(recipient);
       await send(`${url}/leave/${node.name}`, '', signal);

@@ -5,6 +5,7 @@ import { describeError } from '../../base/client-error.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import { nodeId } from '../../base/node-name.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
+import { redactLog } from '../../base/secrets.ts';
 import { abortAfter, sleep, waitAtMost, waitUntil } from '../../base/timers.ts';
 import type { Members, MemberTraits } from '../../nemesis/fault-site.ts';
 import {
@@ -279,7 +280,7 @@ export class ClusterMembers implements Members {
     const signal = this.#abortAfter(timeoutMs);
     const succeeds = (): Promise<boolean> =>
       raceAbort(attempt(signal), signal).catch((error: unknown) => {
-        if (!signal.aborted) absence.lastError = describeError(error);
+        if (!signal.aborted) absence.lastError = redactLog(describeError(error));
         return false;
       });
     return waitUntil(succeeds, { intervalMs: RETRY_DELAY_MS, signal, isCancelled });
