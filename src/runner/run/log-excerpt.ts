@@ -99,10 +99,11 @@ async function findFatalLine(
 ): Promise<number | undefined> {
   const crash = anomalies.find(({ type, detail }) => type === 'crash' && detail?.['node'] === node);
   if (crash === undefined) return undefined;
-  const stored = crash.detail?.['fatalLine'] as number | undefined;
+  const stored = crash.detail?.['fatalLine'] as number | null | undefined;
+  if (stored !== undefined) return stored ?? undefined;
   // The runs of earlier builds do not store the line.
   const patterns = [...DEFAULT_PANIC_PATTERNS, ...FATAL_PATTERNS];
-  return stored ?? (await findPanic(node, readLines(file), patterns, false))?.line;
+  return (await findPanic(node, readLines(file), patterns, false))?.line;
 }
 
 /** Masks secrets before it truncates the line, because half of a secret would not be recognized. */

@@ -154,3 +154,12 @@ test('the excerpt of each crashed node has its fatal line, however long the stac
   const found = nodes.map(({ lines, fatalLine }) => lines.find(({ line }) => line === fatalLine));
   expect(found.map((line) => line?.text)).toEqual(Object.values(fatal));
 });
+
+test('the excerpt shows the exit instead of a panic that the verdict has ignored', async () => {
+  watcher.begin();
+  write('n1', `panic: no space left on device\n${'serving\n'.repeat(5000)}`);
+  await watcher.save();
+  const crash = { type: 'crash', why: '', operations: [], detail: { node: 'n1', fatalLine: null } };
+  const shown = await excerpt([{ type: 'exit', node: 'n1', time: 1e12 }], [crash]);
+  expect(shown?.nodes[0]?.lines.at(-1)?.line).toBe(5001);
+});

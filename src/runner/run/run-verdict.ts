@@ -171,7 +171,7 @@ function crashAnomaly(
         : formatPanicForm(panic, panic.isFatalLine ? form : undefined),
     why: `${node} ${event}${evidence}`,
     operations: [],
-    detail: { node, code, signal, log: lines, ...given({ fatalLine: panic?.line }) },
+    detail: { node, code, signal, log: lines, fatalLine: panic?.line ?? null },
   };
 }
 
