@@ -166,16 +166,15 @@ export class SuiteRun {
     await this.#stopped;
     await collector.flush();
     const { activeNs } = collector;
+    const lacksFaults = plan.faults.length > 0 && this.#firstFaultNs() === undefined;
+    // A longer run, which is the usual remedy, does not help if the quiet periods overlap.
+    if (lacksFaults && this.#hasStoppedFaults && !this.#isEndingEarly())
+      this.#note('the calls of $ANTITHESIS_STOP_FAULTS may have postponed every fault');
     if (this.#prepared.isReady && this.#prepared.template.endings.length > 0) await this.#end();
     await collector.flush(true);
     if (collector.withoutLibrary.size > 0)
       this.#note(
         `an SDK in ${[...collector.withoutLibrary].join(', ')} did not load the native library, which needs x86-64 and, in Go, cgo; its random numbers are not seeded, and processes that start simultaneously within one command or service may overwrite each other's assertions`,
-      );
-    // A longer run, which is the usual remedy, does not help if the quiet periods overlap.
-    if (this.#hasStoppedFaults && plan.faults.length > 0 && this.#firstFaultNs() === undefined)
-      this.#note(
-        'the commands call $ANTITHESIS_STOP_FAULTS so often that it postponed every fault',
       );
     log.record('end', { activeNs });
   }

@@ -83,7 +83,7 @@ export class AssertionOracle implements Oracle {
 
   get gaps(): string[] {
     const { size } = this.#confirmation.interrupted;
-    return size === 0 ? [] : [`${plural(size, 'suspect')} that settled after a later kill`];
+    return size === 0 ? [] : [`${plural(size, 'suspect')} that a later kill may have repaired`];
   }
 
   /** Whether a suspect or a key that has never been observed is left to the later phases. */
