@@ -26,7 +26,7 @@ export type Behaviour =
   | 'quotes-secrets'
   /** The target sends the request to the leaving node instead of the first. */
   | 'asks-itself'
-  /** The removal discards all values. */
+  /** The removal discards all values, including later ones, so that no write can hide the loss. */
   | 'loses-data';
 
 const BEHAVIOUR = process.env['BEHAVIOUR'] ?? '';
@@ -41,16 +41,18 @@ async function send(url: string, body: string, signal: AbortSignal): Promise<str
 
 function serve([name, host, port, primary, start]: readonly string[]): void {
   const values = new Map<string, string>();
+  let isLossy = false;
   if (existsSync('removed') || (start === 'again' && !existsSync('data'))) process.exit(1);
   writeFileSync('data', '');
   if (name !== 'n1') console.log(start);
   const execute = (path: string, body: string): string => {
     const [, kind, key = ''] = path.split('/');
     if (kind === 'key' && body !== '') values.set(key, body);
+    if (isLossy) values.clear();
     if (kind === 'key') return values.get(key) ?? 'null';
     if (kind === 'leave' && has('refuses')) throw new Error('refused');
     console.log(kind, key);
-    if (kind === 'leave' && has('loses-data')) values.clear();
+    if (kind === 'leave' && has('loses-data')) isLossy = true;
     return 'null';
   };
   const onRemoval = (): void => {
