@@ -5,6 +5,7 @@ import { NO_POINT } from '../../../checkers/serial/serial-events.ts';
 import type { ScheduleKind, Trace } from '../../../checkers/steps/step-events.ts';
 import { type Budget, GRACE_MS } from '../budget.ts';
 import { awaitUnless, poll } from '../clock.ts';
+import type { AttemptContext } from '../schedules/attempt.ts';
 import type { Task } from '../schedules/catalog.ts';
 import { Executor, type ExecutorOptions } from '../schedules/executor.ts';
 import type { Oracle } from '../schedules/oracle.ts';
@@ -42,17 +43,18 @@ export class AssertionOracle implements Oracle {
     const { relay, statuses, settleMs, budget, isReplay, isStopped } = options;
     const getWaitMs = (): number => (isReplay ? Infinity : budget.waitMs);
     const isLate = (): boolean => isStopped() || getWaitMs() === 0;
+    const context: AttemptContext = {
+      ...relay,
+      inspect: async (key) =>
+        (await awaitUnless(relay.clock, statuses.inspect(key), isLate)) ?? 'pending',
+    };
     this.#options = options;
     this.budget = budget;
     this.rounds = [...options.rounds];
     this.watchList = new WatchList(statuses, relay.clock, settleMs, isLate);
     this.executor = new Executor({
       ...options,
-      relay: {
-        ...relay,
-        inspect: async (key) =>
-          (await awaitUnless(relay.clock, statuses.inspect(key), isLate)) ?? 'pending',
-      },
+      relay: context,
       // The last stall must not be cut short merely because it is long.
       isCancelled: () => isStopped() || (!isReplay && -budget.leftMs > relay.stallMs + GRACE_MS),
       onAttempt: async (attempt) => {
@@ -69,7 +71,7 @@ export class AssertionOracle implements Oracle {
       },
       isStopped: () => this.isOver || !(isReplay || budget.hasEssentialTime()),
     });
-    this.#confirmation = new Confirmation(this, options, getWaitMs);
+    this.#confirmation = new Confirmation(this, { ...options, relay: context }, getWaitMs);
   }
 
   get isOver(): boolean {

@@ -2,7 +2,7 @@
 import { duration } from '../../../base/format.ts';
 import type { Trace } from '../../../checkers/steps/step-events.ts';
 import { GRACE_MS } from '../budget.ts';
-import { awaitUnless, poll } from '../clock.ts';
+import { poll } from '../clock.ts';
 import type { Executor } from '../schedules/executor.ts';
 import { REPLAYS } from '../schedules/explorer.ts';
 import type { Performed } from '../schedules/performed.ts';
@@ -118,7 +118,7 @@ export class Confirmation {
         statuses.get(key).pending === assertion || load.some(fails);
       // After a quick restart, the latest observation may still be one from before the kill.
       if (trials.length === 0 && this.interrupted.has(original))
-        await awaitUnless(relay.clock, statuses.inspect(original.key), () => this.#isCancelled());
+        await relay.inspect?.(original.key);
       const times = fails(original) && trials.length === 0 ? REPLAYS : 1;
       trials.push({
         runs: [original, ...(await this.#replay(original, times, fails, settleMs + GRACE_MS))],
@@ -176,17 +176,13 @@ export class Confirmation {
   }
 
   async #waitWhile(mustWait: () => boolean, timeoutMs: number): Promise<void> {
-    const { relay } = this.#options;
+    const { relay, isStopped } = this.#options;
     const isDone = async (): Promise<boolean> => {
       await relay.services.revive();
       await this.#oracle.observe();
       return !mustWait();
     };
-    const isCancelled = (): boolean => this.#isCancelled();
+    const isCancelled = (): boolean => isStopped() || this.#getWaitMs() === 0;
     await poll(relay.clock, isDone, { intervalMs: POLL_MS, timeoutMs, isCancelled });
-  }
-
-  #isCancelled(): boolean {
-    return this.#options.isStopped() || this.#getWaitMs() === 0;
   }
 }
