@@ -33,7 +33,7 @@ interface AddedNode {
   readonly awaitJoin: () => Work<boolean>;
 }
 
-/** Adds the target's own error, which tells a mistake in the target from a refusal by the system. */
+/** Appends the target's last error, which shows whether the target is wrong or the system has refused the change. */
 export function describeProblem(members: Members, node: NodeName, problem: string): string {
   const error = members.getLastError?.(node);
   return `${node} ${problem}${error === undefined ? '' : ` (last error: ${error})`}`;

@@ -146,7 +146,7 @@ function* leave(active: ActiveFault, site: FaultSite, restorer: Restorer): Work<
   const leaveResults = yield* all(names.map((name) => site.members.leave(name)));
   active.nodes = names.filter((_, i) => leaveResults[i] === true);
   active.counters['left'] = active.nodes.length;
-  // The return of the node discards the target's error.
+  // The target's error is read now, because it is cleared when the node rejoins.
   const isRefused = active.nodes.length === 0 && !(yield* site.members.describe()).isBuiltIn;
   const refusal = isRefused && describeProblem(site.members, names[0] as NodeName, DID_NOT_LEAVE);
   active.undo = function* () {

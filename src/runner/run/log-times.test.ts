@@ -146,7 +146,7 @@ test('the excerpt of each crashed node has its fatal line, however long the stac
     type: 'crash',
     why: '',
     operations: [],
-    // The crash of db1 is stored as by an earlier build.
+    // Earlier builds did not store the line, so it must be searched for in the log of db1.
     detail: node === 'db1' ? { node } : { node, fatalLine: line },
   }));
   const { nodes = [] } =
