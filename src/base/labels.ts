@@ -57,6 +57,8 @@ const RUN = {
     'The measured effects of disk, power, clock and corruption faults, such as the unsynced bytes that were discarded.',
   errors:
     'The most frequent errors that the clients got, including those of their attempts to connect. Faults cause errors in correct systems too.',
+  episodes:
+    'The periods after the handovers in which random faults hit a busy system, and whether one of them removed a leader.',
   exact: 'Whether a replay of a run with --exact was identical, and the command that replays it.',
   executable: "The path and the checksum of the server's executable.",
   faults:
@@ -75,7 +77,7 @@ const RUN = {
   'log of': "The end of a node's log, which is shown if the cluster did not recover.",
   longest: 'The duration of the longest effective fault of each kind.',
   maintenance:
-    'The maintenance operations, such as compactions, that were started before faults, and how often they completed.',
+    'The maintenance operations, such as compactions, that ran in the background or before faults, and how often they completed.',
   'not crashed': 'The disk steps at which no node was crashed.',
   'not removed': 'The resources or data that hermes could not remove. Remove them yourself.',
   'not tested':

@@ -9,7 +9,7 @@ import { abortAfter, setLongTimeout, withTimeout } from '../base/timers.ts';
 import { describeError } from '../base/client-error.ts';
 import type { NodeName, NodeStatus } from '../base/operation.ts';
 import { SAME_WRITE_MS } from '../nemesis/disk-steps.ts';
-import type { Fault, FaultReport } from '../nemesis/fault.ts';
+import { type Fault, type FaultReport, restoresDefaults } from '../nemesis/fault.ts';
 import type { Timing } from './runtime.ts';
 import type { Capabilities, Session, System, SystemEvent } from './system.ts';
 import type { NodeInfo } from './target/node-info.ts';
@@ -49,6 +49,8 @@ export interface ClusterSystemOptions extends Timing, LoginOptions {
   readonly infos: readonly NodeInfo[];
   readonly capabilities: Capabilities;
   readonly startupMs?: number | undefined;
+  /** Selects the default settings, or those of the start, for the later starts of the nodes. */
+  readonly reconfigure?: (usesDefaults: boolean) => Promise<void>;
   /** Removes the run's data from nodes that hermes did not start. Resolves with whatever could not be removed. */
   readonly teardown?: () => Promise<readonly string[]>;
 }
@@ -297,7 +299,8 @@ export class ClusterSystem implements System {
   }
 
   async #inject(fault: Fault): Promise<FaultReport> {
-    const { client, target } = this.#options;
+    const { client, target, reconfigure } = this.#options;
+    if ('defaults' in fault.params) await reconfigure?.(restoresDefaults(fault));
     return client.call('inject', { fault: await resolveLeader(fault, target, this.infos, client) });
   }
 

@@ -232,6 +232,13 @@ async function open(
       capabilities: config.capabilities,
       clientTimeoutMs: options.clientTimeoutMs,
       timeScale,
+      reconfigure(usesDefaults) {
+        const next = (usesDefaults && options.defaults) || target;
+        return client.call('reconfigure', {
+          programs: buildPrograms(next, all),
+          target: getSpec(next),
+        });
+      },
       ...(isExisting && {
         teardown: async () => (mayHaveData ? healAndTearDown(client, target, infos) : []),
       }),

@@ -46,6 +46,8 @@ export interface RuntimeOptions {
   readonly disks?: 'mounted' | 'plain' | undefined;
   /** The new build of a rolling upgrade: an image, or the target configured with another executable. */
   readonly upgrade?: { readonly image: string } | { readonly target: Target } | undefined;
+  /** The target with which the nodes restart after a fault with the parameter `defaults`. */
+  readonly defaults?: Target | undefined;
   /** The seed of the random numbers that the programs of a test suite draw. */
   readonly seed?: number | undefined;
   /** Called once the nodes have their addresses, and before their programs are chosen. */

@@ -6,6 +6,7 @@ import { regionTimeScale } from '../cluster/regions/regions.ts';
 import type { RunContext, Subject } from '../runner/plan/subject.ts';
 import type { Target } from '../cluster/target.ts';
 import type { BuiltInStore } from '../cluster/target/built-in-store.ts';
+import { getSecret } from '../cluster/target/target-spec.ts';
 import { encodingForPlan } from './codec/plan-encoding.ts';
 import { getBug } from './protocols/get-bug.ts';
 import { type Protocol, restoreOptions } from './protocols/protocol.ts';
@@ -68,11 +69,12 @@ function keyPrefix(run: string): string {
 
 function createTarget(
   plan: Plan,
-  { name, workload, traceDir }: RunContext,
+  { name, workload, traceDir, predecessor }: RunContext,
   protocol: Protocol,
 ): Target {
   const { mode, bugs, timing } = plan;
-  return replicaTarget({
+  const identity = predecessor && (getSecret(predecessor) as unknown as ReplicaIdentity);
+  const options = {
     protocol: plan.protocol,
     ...(mode !== undefined && { mode: mode.name }),
     bugs,
@@ -81,7 +83,8 @@ function createTarget(
     ...(plan.regions !== undefined && { wideArea: true }),
     wire: { keyPrefix: keyPrefix(name), ...encodingForPlan(plan, workload) },
     ...(traceDir !== undefined && { traceDir }),
-  });
+  };
+  return replicaTarget(options, identity);
 }
 
 /** Lists the values other than the default that runs and hunts try for each option. */
@@ -89,7 +92,8 @@ function listKnobs({ options }: Protocol): NonNullable<Subject['knobs']> {
   const knobs = Object.entries(options).map(([name, option]) => {
     const isSwitch = typeof option.default === 'boolean';
     const { others = isSwitch ? [!option.default] : [], isVariant = isSwitch } = option;
-    return [name, others.map((value) => ({ options: [`${name}=${value}`], isVariant }))] as const;
+    const traits = { isVariant, isPermanent: option.isPermanent === true };
+    return [name, others.map((value) => ({ options: [`${name}=${value}`], ...traits }))] as const;
   });
   return Object.fromEntries(knobs);
 }

@@ -130,10 +130,12 @@ export interface Restorer {
   readonly removed: Map<NodeName, boolean>;
   /** The nodes whose directory was emptied when they were last restored. */
   readonly emptied: ReadonlySet<NodeName>;
-  /** The nodes that could not be restored, each with a clause that says so. */
+  /** The nodes that could not be restored or admitted, each with a clause that says so. */
   readonly missing: ReadonlyMap<NodeName, string>;
   /** Returns the original members that no fault has tried to remove. */
   listRemaining(): NodeName[];
+  /** Joins a new node, and yields the problem if that fails although no other fault has cut off or stopped nodes. */
+  join(node: NodeName): Work<{ readonly hasJoined: boolean; readonly problem?: string }>;
   /** Lets a new node join in the background, until the members are restored. */
   admit(active: ActiveFault, node: NodeName): void;
   /** Waits until no fault cuts off or stops nodes, and then reverts the changes of all faults. */

@@ -3,7 +3,13 @@ import { plural } from '../base/format.ts';
 import type { NodeName } from '../base/operation.ts';
 import { formatStepTrigger } from './disk-steps.ts';
 import { parseDistribution } from './distribution.ts';
-import { type CoverageGoal, type Fault, type Schedule, scheduleEndNs } from './fault.ts';
+import {
+  type CoverageGoal,
+  type Episode,
+  type Fault,
+  type Schedule,
+  scheduleEndNs,
+} from './fault.ts';
 import type { Link } from './selection.ts';
 
 /** Formats a fault, such as `partition one-way n1→n2` or `messages lose 30 % on all links`. */
@@ -21,19 +27,22 @@ export function formatFault(
     .join(' ');
 }
 
-/** Returns one line per fault and one per skipped kind. The handovers come last, because they have no times of their own. */
+/** Returns one line per fault and one per skipped kind. The handovers and episodes come last, because they have no times of their own. */
 export function formatSchedule(
   { faults, skipped, coverage }: Schedule,
   nodes: readonly NodeName[],
 ): string[] {
-  const isTimed = ({ handover, accompanies }: Fault): boolean => !handover && !accompanies;
-  const untimed = faults.filter((fault) => !isTimed(fault));
+  const isTimed = ({ handover, accompanies, episode }: Fault): boolean =>
+    !handover && !accompanies && !episode;
+  const untimed = faults.filter((fault) => !isTimed(fault) && !fault.episode);
+  const episodes = faults.filter(({ episode }) => episode !== undefined);
   return [
     ...faults.filter(isTimed).map((fault) => {
       const period = formatPeriod(fault.atNs, fault.atNs + fault.forNs);
       return `${period}  ${formatFault(fault, nodes)}${formatTrigger(fault)}`;
     }),
     ...formatHandovers(untimed, nodes, coverage),
+    ...formatEpisodes(episodes, nodes),
     ...skipped.map(({ kind, reason }) => `skipped  ${kind}: ${reason}`),
   ];
 }
@@ -55,6 +64,23 @@ function formatHandovers(
       ? 'as many handovers as fit'
       : `handovers until ${coverage.handovers} have been attempted and ${plural(coverage.updates, 'update')} acknowledged`;
   return [`${period}  ${length}; each partition lasts until the majority takes over`, ...lines];
+}
+
+function formatEpisodes(faults: readonly Fault[], nodes: readonly NodeName[]): string[] {
+  if (faults[0] === undefined) return [];
+  const width = formatPeriod(0, 0).length;
+  const lines = faults.map((fault, i) => {
+    const { number, leaders } = fault.episode as Episode;
+    const label = number === faults[i - 1]?.episode?.number ? '' : `episode ${number}`;
+    const together = fault.accompanies ? ', at the same time' : '';
+    const aim = leaders === undefined ? '' : ', moved to the leader';
+    return `${label.padStart(width)}  ${formatFault(fault, nodes)}${together || aim}`;
+  });
+  const length = faults[0].deadlineNs === undefined ? 'episodes' : 'as many episodes as fit';
+  return [
+    `${'then'.padStart(width)}  ${length}; each fault waits until the system is busy`,
+    ...lines,
+  ];
 }
 
 function formatMove({ handover, afterWrites, afterTakeover }: Fault): string {
@@ -101,6 +127,7 @@ function formatParams(params: Fault['params']): string {
     distribution: (x) => (x === 0 ? '' : parseDistribution(x)),
     survivors: () => '',
     trapped: () => '',
+    defaults: (x) => (x === 1 ? '(restart without the knobs)' : ''),
     watchMs: () => '',
     leaderLast: () => '(leader last)',
     byType: (x) => (x === 1 ? 'by type' : ''),

@@ -56,7 +56,9 @@ export interface Fault extends FaultFields {
    * fault of its sequence is then injected before this one is healed.
    */
   readonly handover?: Handover;
-  /** If set, the fault keeps its planned distance from the start of the handover before it, and ends with it at the latest. */
+  /** The episode to which the fault belongs. The episodes follow the handovers, and the trigger of their faults is a busy system. */
+  readonly episode?: Episode;
+  /** If set, the fault keeps its planned distance from the start of the previous one in its sequence, and ends with it at the latest. */
   readonly accompanies?: true;
   /** If set, this companion crashes its node after some writes to its disk, and the crash ends the handover. */
   readonly afterWrites?: WriteTrigger;
@@ -90,6 +92,15 @@ export interface Handover {
   readonly floods?: true;
   /** The name of the sequence of moves that ends with this handover. */
   readonly completes?: string;
+}
+
+export interface Episode {
+  /** The episodes of a run are numbered from 1. */
+  readonly number: number;
+  /** What the fault does together with its companions, such as `isolation with a pause`. */
+  readonly action: string;
+  /** If one of these nodes is the leader when the fault is due, it replaces the planned node. */
+  readonly leaders?: readonly NodeName[];
 }
 
 export interface WriteTrigger {
@@ -135,6 +146,16 @@ export function hasHandovers(faults: readonly Pick<Fault, 'handover'>[]): boolea
   return faults.some(({ handover }) => handover !== undefined);
 }
 
+/** Returns whether the fault crashes all nodes, and restarts them without the knobs of the run. */
+export function restoresDefaults({ params }: Pick<Fault, 'params'>): boolean {
+  return params['defaults'] === 1;
+}
+
+/** Returns the planned start of the episodes, if there are any. */
+export function findEpisodesNs(faults: readonly Fault[]): number | undefined {
+  return faults.find(({ episode }) => episode !== undefined)?.atNs;
+}
+
 /** Numbers the faults in their given order. Until then, a generated fault has the id 0. */
 export function numberFaults(faults: readonly Fault[]): Fault[] {
   return faults.map((fault, i) => ({ ...fault, id: i + 1 }));
@@ -160,14 +181,23 @@ export function stretchFaults(faults: readonly Fault[], factor: number): readonl
   }));
 }
 
-/** Returns the end of the last fault, relative to the first operation. Handovers usually end long before their own limits, but follow each other until their deadline. */
+/** Returns the end of the last fault, relative to the first operation. Handovers usually end long before their own limits, but follow each other until their deadline, as episodes do. */
 export function scheduleEndNs(faults: readonly Fault[]): number {
-  const findEnd = ({ atNs, forNs, handover, accompanies, deadlineNs = 0 }: Fault): number =>
-    handover ? Math.max(atNs + handover.holdNs, deadlineNs) : atNs + (accompanies ? 0 : forNs);
+  const findEnd = ({
+    atNs,
+    forNs,
+    handover,
+    episode,
+    accompanies,
+    deadlineNs = 0,
+  }: Fault): number => {
+    if (handover !== undefined) return Math.max(atNs + handover.holdNs, deadlineNs);
+    return episode !== undefined && deadlineNs > 0 ? deadlineNs : atNs + (accompanies ? 0 : forNs);
+  };
   return faults.reduce((endNs, fault) => Math.max(endNs, findEnd(fault)), 0);
 }
 
-/** Returns the expected end of a schedule that ends by coverage. */
+/** Returns the expected end of handovers that end by coverage. */
 export function expectEndNs(faults: readonly Fault[], goal: CoverageGoal): number {
   const fromNs = faults.find(({ handover }) => handover)?.atNs ?? 0;
   return Math.max(goal.minNs, fromNs + goal.handovers * goal.handoverNs);
@@ -191,6 +221,8 @@ export interface Schedule {
   readonly sequences?: readonly MoveSequence[];
   /** If set, the handovers end once the run has this coverage, instead of at a fixed time. */
   readonly coverage?: CoverageGoal;
+  /** It is set for a plain run with handovers, and has the reason for each action that its episodes must not draw. */
+  readonly omittedActions?: Readonly<Record<string, string>>;
 }
 
 /** The measured effect of a fault, reported when it is injected and again when it is healed. */

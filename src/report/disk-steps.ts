@@ -37,7 +37,10 @@ export function listStepLines(coverage: StepCoverage | undefined, verbose = fals
 }
 
 /** An error is shown only if the operation never succeeded, because faults make some calls fail. */
-export function listMaintenanceLines({ faults }: Pick<Results, 'faults'>): Line[] {
+export function listMaintenanceLines({
+  faults,
+  maintenance: inBackground = [],
+}: Pick<Results, 'faults' | 'maintenance'>): Line[] {
   const records = faults.flatMap(({ maintenance }) => maintenance ?? []);
   const rows = Array.from(
     Map.groupBy(records, ({ name }) => name),
@@ -47,5 +50,9 @@ export function listMaintenanceLines({ faults }: Pick<Results, 'faults'>): Line[
       return `${name} before ${plural(same.length, 'fault')}, completed ${plural(succeeded, 'time')}${error ? `: ${error}` : ''}`;
     },
   );
-  return labelRows('maintenance', rows);
+  const background = inBackground.map(({ name, succeeded, error }) => {
+    const failure = succeeded === 0 && error !== undefined ? `: ${error}` : '';
+    return `${name} in the background, completed ${plural(succeeded, 'time')}${failure}`;
+  });
+  return labelRows('maintenance', [...rows, ...background]);
 }

@@ -81,6 +81,7 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
       hasNoFaults ? [] : verbose ? faultTable(results) : summarizeFaults(results),
     ),
     ['handovers', describeHandovers(results)],
+    ['episodes', describeEpisodes(results)],
     ['final tour', describeFinalTour(results)],
     ...listStepLines(results.diskSteps, verbose),
     ...listMaintenanceLines(results),
@@ -159,8 +160,16 @@ function describeTest(results: Results): string {
   return `${name}, ${where}, ${workload} ${results.isTest ? 'test' : 'workload'}, ${plural(clients, 'client')}, ${duration(durationMs)}`;
 }
 
-export function describeKnobs({ knobs }: Pick<Results, 'knobs'>): string | undefined {
-  return knobs && `${knobs.join(' ')} (from the seed; --no-knobs keeps the defaults)`;
+export function describeKnobs({
+  knobs,
+  defaults,
+}: Pick<Results, 'knobs' | 'defaults'>): string | undefined {
+  if (knobs === undefined) return undefined;
+  if (defaults === undefined)
+    return `${knobs.join(' ')} (from the seed; --no-knobs keeps the defaults)`;
+  const { sinceMs, keptKnobs } = defaults;
+  const rest = keptKnobs.length === 0 ? 'the defaults' : `only ${keptKnobs.join(' ')}`;
+  return `${knobs.join(' ')} (from the seed), and ${rest} after ${duration(sinceMs)}`;
 }
 
 /** Describes a rolling upgrade, as in `7.0.15 → 8.8.0: n2 done, n1 failed, n3 not completed`. */
@@ -237,6 +246,15 @@ export function describeUpdates({ updates }: Results): string | undefined {
 export function describeHandovers({ handovers, fixedLeader }: Results): string | undefined {
   if (handovers === undefined || fixedLeader) return undefined;
   return `${count(handovers)} to a new majority that then served an update and a read`;
+}
+
+export function describeEpisodes({ episodes }: Results): string | undefined {
+  if (episodes === undefined || episodes.count === 0) return undefined;
+  const { faults, onLeader, removedLeader } = episodes;
+  const aim = onLeader === 0 ? '' : `, ${count(onLeader)} of them on the leader`;
+  const removal =
+    removedLeader === undefined ? '' : `; ${removedLeader ? 'a' : 'no'} leader was removed`;
+  return `${count(episodes.count)} with ${plural(faults, 'fault')}${aim}${removal}`;
 }
 
 export function describeFinalTour({ finalTour }: Results): string | undefined {

@@ -4,7 +4,7 @@ import { writeAtomically } from '../history/write-atomically.ts';
 import { recordRun } from './run/record-run.ts';
 import { LogWatcher } from './run/log-times.ts';
 import { explainStartError } from './run/start-hints.ts';
-import { redactLogs, rejectMaskedPatterns } from './run/run-logs.ts';
+import { redactLogs, rejectMaskedPatterns, truncateLogs } from './run/run-logs.ts';
 import { formatGroups } from '../nemesis/groups.ts';
 import { makePlan } from './plan/make-plan.ts';
 import type { Plan } from './plan/plan.ts';
@@ -16,6 +16,7 @@ import { warnOfSchedule } from './plan/schedule-warnings.ts';
 
 import { concludeRun } from './conclude-run.ts';
 import { findKnobFallback } from './knob-fallback.ts';
+import { tryDefaults } from './try-defaults.ts';
 import type { FuzzObserver, FuzzResult, FuzzRunOptions, StartedRun } from './fuzz-types.ts';
 import type { OpenRun } from './run/run-extension.ts';
 
@@ -32,17 +33,31 @@ export async function fuzzRun(
   const elsewhere = await setup.extensions.find((each) => each.record)?.record?.(run);
   if (elsewhere !== undefined) return concludeRun(elsewhere, run, undefined);
   try {
-    return await withSystem(run, async (opened) => {
+    const outcome = await withSystem(run, async (opened) => {
+      const defaultsProblem = await tryDefaults(opened.system, run);
+      if (defaultsProblem !== undefined) return { defaultsProblem };
       const replanned = options.plan === undefined ? await replan(run, opened) : run;
       const planned = await raiseTimeout(replanned, opened);
       const recording = await recordRun(opened, planned);
       return concludeRun(recording, planned, opened);
     });
+    if (!('defaultsProblem' in outcome)) return outcome;
+    return startAgainWithKnobs(run, outcome.defaultsProblem);
   } catch (error) {
     const fallback = findKnobFallback(error, run);
     if (fallback === undefined) throw explainStartError(error, run.plan, setup.context);
     return fuzzRun(fallback, seed, options, observer);
   }
+}
+
+/** Starts a new cluster that keeps its knobs, because the previous one did not survive a restart without them. */
+function startAgainWithKnobs(run: StartedRun, problem: string): Promise<FuzzResult> {
+  const { setup, plan, directory, options, observer } = run;
+  const defaultsProblem = `in a trial restart without the knobs, ${problem}`;
+  observer.onPhase?.(`starting again, because ${defaultsProblem}`);
+  truncateLogs(directory.nodes);
+  const context = { ...setup.context, defaultsProblem };
+  return fuzzRun({ ...setup, context }, plan.seed, { ...options, directory }, observer);
 }
 
 /** Plans the run, and creates its directory. */

@@ -196,6 +196,7 @@ function RunProgress({ plan, progress, rates }: RunProgressProps) {
       ? Math.max(tally.invoked / plan.ops, progress.timeNs / 1e6 / plan.timeLimitMs)
       : healedFaults / progress.faults.length;
   const percent = Math.min(100, Math.floor(100 * (progress.coverage?.share ?? share)));
+  const activity = phase === 'working' ? progress.waiting : PHASES[phase];
   const bar = drawBar(percent);
   const onlineCheck = formatOnlineCheck(progress);
   const timeLeft = formatTimeLeft(runLeftMs(plan, progress)) ?? '';
@@ -222,7 +223,7 @@ function RunProgress({ plan, progress, rates }: RunProgressProps) {
           <Text color="red">{wrapText(violationText(progress.violation, plan))}</Text>
         </Box>
       )}
-      {phase !== 'working' && <Text>{`  ${PHASES[phase]}`}</Text>}
+      {activity && <Text>{`  ${activity}`}</Text>}
     </Box>
   );
 }

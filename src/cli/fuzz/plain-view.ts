@@ -94,7 +94,9 @@ export function progressLine(plan: Plan, progress: Progress, sinceNs = 0): strin
   if (opening !== undefined)
     return `  ${formatSeconds(progress.timeNs, 1)}  ${formatOpening(opening)}`;
   const activity =
-    progress.phase === 'working' ? nameLatestFault(progress, sinceNs) : PHASES[progress.phase];
+    progress.phase === 'working'
+      ? (progress.waiting ?? nameLatestFault(progress, sinceNs))
+      : PHASES[progress.phase];
   const timeLeft = formatTimeLeft(runLeftMs(plan, progress));
   return [
     `  ${formatSeconds(progress.timeNs, 1)}`,
@@ -128,6 +130,9 @@ function hasNoCommands({ suite }: Plan, { tally }: Progress): boolean {
 
 /** Formats the count that the run is waiting for, which is that of the handovers at first. */
 function formatCoverage(done: CoverageProgress, goal: CoverageGoal): string {
+  const { episodeFaults } = done;
+  if (episodeFaults !== undefined)
+    return `${episodeFaults.done} of ${episodeFaults.total} faults in episodes`;
   if (done.handovers < goal.handovers)
     return `${done.handovers} of ${goal.handovers} handovers tried`;
   const handovers = `${plural(done.handovers, 'handover')} tried`;
@@ -151,8 +156,9 @@ export function formatOpening({
  */
 export function runLeftMs(
   { ops, faults, timeLimitMs, upgrade, untilHealed }: Plan,
-  { phase, timeNs, tally, coverage }: Progress,
+  { phase, timeNs, tally, coverage, waiting }: Progress,
 ): number | undefined {
+  if (waiting !== undefined) return undefined;
   if (coverage !== undefined) return phase === 'working' ? coverage.leftNs / 1e6 : undefined;
   const nowMs = timeNs / 1e6;
   // The outages of handovers hold the operations back, so their rate says little about the time that is left.

@@ -194,6 +194,11 @@ export class Cluster {
     return true;
   }
 
+  /** Changes what a member runs from its next start on. */
+  setPrograms(node: NodeName, programs: Programs): void {
+    this.#member(node).programs = programs;
+  }
+
   /** Throws unless a member keeps running. A restart policy may hide its exit, so its starts are compared too. */
   async confirm(node: NodeName, ms: number): Promise<void> {
     const member = this.#member(node);

@@ -96,6 +96,11 @@ export interface ControlCalls {
     };
     result: void;
   };
+  /** Makes the later starts of these members use other programs, and those of new members another target. */
+  reconfigure: {
+    args: { programs: Readonly<Record<NodeName, Programs>>; target: TargetSpec };
+    result: void;
+  };
   /** Records how long the nodes took to become ready, for the runs that use the cluster later. */
   recordStartup: { args: { ms: number }; result: void };
   /** Makes everything on the nodes' mounted disks durable. */

@@ -14,7 +14,7 @@ import type { NodeInfo } from '../target/node-info.ts';
 import type { SystemEvent } from '../system.ts';
 import type { Target } from '../target.ts';
 import { nameOfSpec, restoreTarget } from '../target/restore-target.ts';
-import type { TargetSecret } from '../target/target-spec.ts';
+import type { TargetSecret, TargetSpec } from '../target/target-spec.ts';
 import { createHandler, createObjectHandler, type Methods, Rpc } from '../control/rpc.ts';
 import type { Driver, DriverEvent } from '../driver.ts';
 import { removeClusterDirectory } from '../state/data-directory.ts';
@@ -40,6 +40,7 @@ export class Supervisor {
   readonly #members: ClusterMembers;
   readonly #site: FaultSite;
   readonly #faults: ActiveFaults;
+  #spec: TargetSpec;
   #programs = 0;
   #startupMs: number | undefined;
   #server: Server | undefined;
@@ -71,6 +72,7 @@ export class Supervisor {
     cluster.onRestart = (node) => void programs.restarted(node).catch(() => {});
     cluster.onExit = (exit) => this.handleEvent({ type: 'exit', ...exit });
     this.#config = config;
+    this.#spec = config.target;
     this.#cluster = cluster;
     this.#programFaults = programs;
     this.#members = members;
@@ -156,6 +158,11 @@ export class Supervisor {
           ({ name }) =>
             nodes?.includes(name) !== false && cluster.start(name, programs[name], upgrades[name]),
         ),
+      reconfigure: async ({ programs, target }) => {
+        this.#spec = target;
+        this.#target = undefined;
+        for (const [node, each] of Object.entries(programs)) cluster.setPrograms(node, each);
+      },
       recordStartup: ({ ms }) => void (this.#startupMs = ms),
       flush: () => forEachNode(({ name }) => cluster.driver.disk?.(name, { op: 'flush' })),
       disk: ({ node, request }) => toPromise(requireDisks(this.#site).request(node, request)),
@@ -206,7 +213,7 @@ export class Supervisor {
 
   /** Loads the cluster's target. The secret is needed to start more nodes of the same cluster. */
   async #loadTarget(secret?: TargetSecret): Promise<Target> {
-    const target = await restoreTarget(this.#config.target, secret);
+    const target = await restoreTarget(this.#spec, secret);
     if (target !== undefined) return target;
     throw new UserError(
       `the cluster's supervisor cannot reload the target ${nameOfSpec(this.#config.target)}.`,
@@ -215,15 +222,14 @@ export class Supervisor {
   }
 
   #describe(): ClusterDescription {
-    const { name, runtime, location, links, target, capabilities, dir, logDir, layout } =
-      this.#config;
+    const { name, runtime, location, links, capabilities, dir, logDir, layout } = this.#config;
     const { basePort, founders, left } = this.#cluster;
     return {
       name,
       runtime,
       location,
       links,
-      target,
+      target: this.#spec,
       capabilities,
       dir,
       logDir,

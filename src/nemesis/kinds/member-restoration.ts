@@ -57,6 +57,21 @@ export class MemberRestoration implements Restorer {
     return this.#site.nodes().filter((node) => !this.removed.has(node) && !this.#added.has(node));
   }
 
+  *join(node: NodeName): ReturnType<Restorer['join']> {
+    const { members } = this.#site;
+    const isUndisturbed = this.#watchOutages();
+    const hasJoined = (yield* members.join(node)) && (yield* members.has(node, true));
+    return hasJoined || !isUndisturbed()
+      ? { hasJoined }
+      : { hasJoined, problem: this.#giveUp(node) };
+  }
+
+  /** A system that admits no node might not readmit one either, so the remaining changes are skipped. */
+  #giveUp(node: NodeName): string {
+    this.missing.set(node, `${node} ${DID_NOT_JOIN}`);
+    return describeProblem(this.#site.members, node, DID_NOT_JOIN);
+  }
+
   admit(active: ActiveFault, node: NodeName): void {
     const awaitJoin = startWork(this.#retryAfterOutages(() => this.#site.members.join(node)));
     this.#added.set(node, { active, awaitJoin });
@@ -116,7 +131,7 @@ export class MemberRestoration implements Restorer {
     const { members } = this.#site;
     const hasJoined = yield* awaitJoin();
     active.counters['joined'] = hasJoined ? 1 : 0;
-    if (!hasJoined) active.error = describeProblem(members, node, DID_NOT_JOIN);
+    if (!hasJoined) active.error = this.#giveUp(node);
     const hasLeft = yield* this.#retryAfterOutages(() => members.leave(node));
     this.#added.delete(node);
     active.counters['dismissed'] = hasLeft ? 1 : 0;

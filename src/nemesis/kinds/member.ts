@@ -132,12 +132,15 @@ function* add(active: ActiveFault, site: FaultSite, restorer: Restorer): Work<vo
   active.undo = () => restorer.restore();
 }
 
-function* join(active: ActiveFault, site: FaultSite): Work<void> {
+function* join(active: ActiveFault, site: FaultSite, restorer: Restorer): Work<void> {
   const name = yield* site.members.add();
   active.nodes = [name];
-  active.undo = () => removeTemporaryNode(active, site, name);
-  const joined = yield* site.members.join(name);
-  active.counters['joined'] = joined && (yield* site.members.has(name, true)) ? 1 : 0;
+  const { hasJoined, problem } = yield* restorer.join(name);
+  active.counters['joined'] = hasJoined ? 1 : 0;
+  active.undo = function* () {
+    if (problem !== undefined) active.error = problem;
+    yield* removeTemporaryNode(active, site, name);
+  };
 }
 
 function* leave(active: ActiveFault, site: FaultSite, restorer: Restorer): Work<void> {

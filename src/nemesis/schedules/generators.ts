@@ -4,16 +4,19 @@ import type { Random } from '../../base/random.ts';
 import { REJOIN_NS } from '../constraints.ts';
 import { type Schedule, scheduleEndNs, stretchFaults } from '../fault.ts';
 import { aimAtGroups, placeholderNodes } from '../groups.ts';
-import { KINDS } from '../kinds.ts';
+import { type FaultKind, KINDS } from '../kinds.ts';
 import type { FaultChoice } from '../nemesis.ts';
 import type { SelectedFaults } from '../support.ts';
 import { buildClassicSchedule } from './classic-schedule.ts';
 import { buildCombinedSchedule, type CombinedOptions } from './combined-schedule.ts';
+import { buildEpisodes } from './episode-schedule.ts';
 import { buildFittedSchedule, buildSweepSchedule } from './fitted-schedule.ts';
 import {
   buildHandoverSchedule,
+  expectRoundNs,
   type HandoverOptions,
   listHandoverKinds,
+  planSettleNs,
 } from './handover-schedule.ts';
 import { buildStepSchedule } from './step-schedule.ts';
 
@@ -50,6 +53,9 @@ export const DEFAULT_SCHEDULE_NS = 12e9;
 const MIN_FAILOVERS = 8;
 /** The least length of a run with handovers, unless `MIN_FAILOVERS` take longer. */
 const HANDOVERS_NS = 16e9;
+/** The episodes get this share of the time by which a limit exceeds one round of handovers, if a few of their faults fit. */
+const EPISODES_SHARE = 0.75;
+const MIN_EPISODE_FAILOVERS = 4;
 
 export const GENERATORS = {
   // Consecutive faults must stay on the one node that these two have chosen.
@@ -127,13 +133,33 @@ function drawWithHandovers(...[random, endpoints, spec]: Parameters<Generator>):
     first.faults.some(({ kind, shape }) => KINDS[kind].costs(shape) !== 'nothing');
   const fromNs =
     scheduleEndNs(first.faults) + (needsRejoin ? Math.min(REJOIN_NS, durationNs / 4) : 0);
-  const period = { fromNs, toNs: durationNs };
   const kinds = own.filter((kind) => spec.usable.some((choice) => choice.kind === kind));
-  const later = buildHandoverSchedule(random.split('handovers'), kinds, period, handovers);
+  const later = drawBothParts(random, kinds, { fromNs, toNs: durationNs }, usualNs, handovers);
   return {
     ...later,
     faults: [...first.faults, ...later.faults],
     // Handovers draw no shapes, so they do not miss one that the system lacks, such as `partition:leader`.
     skipped: first.skipped.filter(({ kind }) => hasOtherGroups || !kinds.includes(kind)),
   };
+}
+
+/** Draws the handovers, and the episodes that follow them. The handovers get at least `usualNs` of a time limit. */
+function drawBothParts(
+  random: Random,
+  kinds: readonly FaultKind[],
+  { fromNs, toNs }: Record<'fromNs' | 'toNs', number>,
+  usualNs: number,
+  options: HandoverOptions,
+): Omit<Schedule, 'skipped'> {
+  const { failoverNs, rounds, episodes } = options;
+  const spareNs = toNs - fromNs - Math.max(usualNs, expectRoundNs(kinds, options));
+  const sharedNs = rounds === undefined && episodes ? Math.round(EPISODES_SHARE * spareNs) : 0;
+  const endNs = sharedNs < MIN_EPISODE_FAILOVERS * failoverNs ? toNs : toNs - sharedNs;
+  const period = { fromNs, toNs: endNs, backgroundNs: toNs };
+  const first = buildHandoverSchedule(random.split('handovers'), kinds, period, options);
+  if (episodes === undefined) return first;
+  const rest = first.coverage ? { fromNs: first.coverage.limitNs } : { fromNs: endNs, toNs };
+  const cluster = { ...options, settleNs: planSettleNs(failoverNs) };
+  const second = buildEpisodes(random.split('episodes'), rest, cluster, episodes);
+  return { ...first, faults: [...first.faults, ...second], omittedActions: episodes.obstacles };
 }

@@ -101,28 +101,14 @@ export function drawRound(random: Random, sequences: readonly MoveSequence[]): s
   return random.shuffle(listPossible(sequences, SEQUENCES));
 }
 
-/**
- * Appends the possible membership changes to one or more rounds, and leaves out up to one round of repetitions to make
- * time for them. The first change may miss the leader, so with `repeatsFirst` it also precedes the rounds.
- */
+/** Appends the possible membership changes to a round. */
 export function addMemberChanges(
   names: readonly string[],
   sequences: readonly MoveSequence[],
-  repeatsFirst: boolean,
 ): readonly string[] {
   const changes = listPossible(sequences, MEMBER_SEQUENCES);
   if (changes.length === 0) return names;
-  const kept = [...names];
-  const isRepeated = (name: string, i: number): boolean => kept.indexOf(name) < i;
-  for (let i = kept.length - 1, spare = ROUND_MOVES; i >= 0; i--) {
-    const name = kept[i] as string;
-    const { length } = getMoves(name);
-    if (!isRepeated(name, i) || length > spare) continue;
-    kept.splice(i, 1);
-    spare -= length;
-  }
-  const others = kept.toSpliced(kept.lastIndexOf(BEFORE_MEMBERS), 1);
-  return [...changes.slice(0, repeatsFirst ? 1 : 0), ...others, BEFORE_MEMBERS, ...changes];
+  return [...names.filter((name) => name !== BEFORE_MEMBERS), BEFORE_MEMBERS, ...changes];
 }
 
 /** Puts the possible membership changes before the other sequences of a round, so that a short time limit reaches them. */

@@ -11,6 +11,7 @@ import type { Random } from '../../base/random.ts';
 import { allLinks, cut, inOrder, linkSelection } from '../draw.ts';
 import type { CoverageGoal, Fault, Handover, MoveSequence, Schedule } from '../fault.ts';
 import type { FaultKind } from '../kinds.ts';
+import type { EpisodeOptions } from './episode-schedule.ts';
 import { type CompanionOptions, Companions } from './handover-companions.ts';
 import { drawSingleChanges, listChanges } from './handover-members.ts';
 import {
@@ -48,14 +49,18 @@ export interface HandoverOptions extends CompanionOptions {
   readonly seesWrites?: boolean;
   /** If set, the handovers end by coverage, which includes each sequence of moves this many times. */
   readonly rounds?: number | undefined;
-  /** The operations of the run, if the user has limited them. */
+  /** The operations that the handovers may spend, if the user has limited them. */
   readonly ops?: number | undefined;
+  /** If set, episodes follow the handovers, and replace the repetitions of their sequences. */
+  readonly episodes?: EpisodeOptions | undefined;
 }
 
 /** The part of a run that the handovers fill. */
 interface Period {
   readonly fromNs: number;
   readonly toNs: number;
+  /** The end of the delays and repetitions of messages, if they continue during the episodes. */
+  readonly backgroundNs?: number;
 }
 
 const SEQUENCE = 1;
@@ -108,10 +113,23 @@ export function listHandoverKinds({ data }: HandoverOptions): FaultKind[] {
   return data === 'disk' ? [...kinds, 'power'] : kinds;
 }
 
+/** Returns the time in which the handovers are expected to attempt each of their sequences once. */
+export function expectRoundNs(kinds: readonly FaultKind[], options: HandoverOptions): number {
+  const names = selectSequences(kinds, options).flatMap(({ name, obstacle }) =>
+    obstacle ? [] : name,
+  );
+  return (GOAL_HANDOVERS + listMoves(names).length) * options.failoverNs;
+}
+
+/** Returns how long a system may take to settle after a fault. */
+export function planSettleNs(failoverNs: number): number {
+  return Math.max(MIN_SETTLE_NS, SETTLE_FAILOVERS * failoverNs);
+}
+
 export function buildHandoverSchedule(
   random: Random,
   kinds: readonly FaultKind[],
-  { fromNs, toNs }: Period,
+  { fromNs, toNs, backgroundNs = toNs }: Period,
   options: HandoverOptions,
 ): Omit<Schedule, 'skipped'> {
   const hasMessages = kinds.includes('messages');
@@ -132,7 +150,7 @@ export function buildHandoverSchedule(
     params: { ...params, seed: random.next() },
     atNs,
     forNs: endNs - atNs,
-    ...(endNs === toNs && options.rounds !== undefined && { untilLast: true }),
+    ...(endNs === backgroundNs && options.rounds !== undefined && { untilLast: true }),
   });
   // A copy of a message may then arrive after its sender has been deposed.
   const staleMs = Math.round((2 * options.failoverNs) / 1e6);
@@ -140,10 +158,10 @@ export function buildHandoverSchedule(
   const messages = [
     onLinks('messages', 'lose', { percent: 15 }, leadNs, startNs),
     onLinks('messages', 'repeat', { percent: 20, delayMs: 50 }, middleNs, startNs),
-    onLinks('messages', 'repeat', { percent: 10, delayMs: staleMs }, startNs, toNs),
-    onLinks('messages', 'reorder', { percent: 30, delayMs: 20 }, middleNs, toNs),
+    onLinks('messages', 'repeat', { percent: 10, delayMs: staleMs }, startNs, backgroundNs),
+    onLinks('messages', 'reorder', { percent: 30, delayMs: 20 }, middleNs, backgroundNs),
   ];
-  const delay = onLinks('link', 'delay', { delayMs: 8, jitterMs: 8 }, middleNs, toNs);
+  const delay = onLinks('link', 'delay', { delayMs: 8, jitterMs: 8 }, middleNs, backgroundNs);
   const companions = new Companions(kinds, options);
   const sequences = selectSequences(kinds, options);
   const period = { fromNs: startNs, toNs };
@@ -205,7 +223,7 @@ function drawHandovers(
   const opening = Math.max(required, longNs > 0 ? longIndex + 1 : 0);
   const source = random.split('moves');
   const hasMoves = sequences.length > 0;
-  const requiredMoves = hasMoves ? drawRequiredMoves(source, sequences, rounds) : [];
+  const requiredMoves = hasMoves ? drawRequiredMoves(source, sequences, options) : [];
   const goal = hasMoves ? opening + requiredMoves.length : GOAL_HANDOVERS;
   const coverage = rounds === undefined ? undefined : planCoverage(goal, fromNs, endNs, options);
   // Brief moves have no least duration, so more of them fit into the period.
@@ -269,17 +287,18 @@ function drawHandovers(
   return { handovers, coverage };
 }
 
-/** If some sequences are impossible, the others are repeated in their place. */
+/** In a run without episodes, the possible sequences are repeated in place of the others. */
 function drawRequiredMoves(
   random: Random,
   sequences: readonly MoveSequence[],
-  rounds: number | undefined,
+  { rounds, episodes }: HandoverOptions,
 ): Move[] {
   const names = drawRound(random, sequences);
   if (rounds === undefined) return listMoves(startWithMemberChanges(names, sequences));
+  if (episodes !== undefined) return listMoves(addMemberChanges(names, sequences));
   const count = Math.floor((rounds * ROUND_MOVES) / listMoves(names).length);
   for (let i = 1; i < count; i++) names.push(...drawRound(random, sequences));
-  return listMoves(addMemberChanges(names, sequences, rounds > 1));
+  return listMoves(names);
 }
 
 function describeMove(
@@ -300,7 +319,7 @@ function describeMove(
     ...(data === 'memory' && { awaitsCopies: true }),
     minNs: leastNs,
     holdNs: toNs(HOLD_FAILOVERS),
-    ...(dynamicQuorum && { settleNs: Math.max(MIN_SETTLE_NS, SETTLE_FAILOVERS * failoverNs) }),
+    ...(dynamicQuorum && { settleNs: planSettleNs(failoverNs) }),
     ...(isBrief(move) && { minNs: 0, maxNs: toNs(BRIEF_FAILOVERS) }),
     ...(move.changes && { minNs: toNs(COMMIT_FAILOVERS), maxNs: toNs(MAX_FAILOVERS) }),
     // The updates let the changes commit, and then move them from the log into a snapshot.

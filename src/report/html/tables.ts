@@ -2,6 +2,7 @@
 import { count, duration, plural } from '../../base/format.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import type { PropertyResult } from '../../checkers/verdict.ts';
+import { END_CAUSES, START_CAUSES } from '../../runner/run/fault-record.ts';
 import type { FaultResult } from '../../runner/run/results.ts';
 import type { FaultSpan, RunSeries, Sample } from '../charts/run-series.ts';
 import { formatMetrics, splitCamelCase } from '../property-text.ts';
@@ -86,9 +87,10 @@ export function faultsTable(
     );
     return [
       String(id),
-      error === undefined ? text : `${text}: ${error}`,
+      `${text}${fault.hitsLeader ? ', the leader' : ''}${error === undefined ? '' : `: ${error}`}`,
       seconds(startMs),
       startMs === null || stopMs === null ? '' : duration(stopMs - startMs),
+      describeCauses(fault),
       startMs === null ? 'never started' : bitten ? 'yes' : 'no',
       [effects.join(', '), ...(fault.details ?? [])].join('; '),
       ...(standing.has(id) ? ['standing', ''] : formatAvailability(fault)),
@@ -96,7 +98,7 @@ export function faultsTable(
   });
   return html`<section>
     <h2>Faults</h2>
-    ${table([{ name: '', numeric: true }, { name: 'fault' }, { name: 'start (s)', numeric: true }, { name: 'duration', numeric: true }, { name: 'took effect' }, { name: 'effects' }, { name: 'outage', numeric: true }, { name: 'recovery', numeric: true }], rows)}
+    ${table([{ name: '', numeric: true }, { name: 'fault' }, { name: 'start (s)', numeric: true }, { name: 'duration', numeric: true }, { name: 'started and ended by' }, { name: 'took effect' }, { name: 'effects' }, { name: 'outage', numeric: true }, { name: 'recovery', numeric: true }], rows)}
     <p class="soft">
       The outage is the longest time in which clients of running nodes got no response, during or
       because of the fault. Overlapping faults share their outages. Recovery is the time until all
@@ -104,6 +106,12 @@ export function faultsTable(
       ${standing.size > 0 && 'A standing fault lasts through several others, to which the outages are attributed.'}
     </p>
   </section>`;
+}
+
+/** The results of earlier builds have no causes. */
+function describeCauses({ startedBy, endedBy }: FaultResult): string {
+  const causes = [startedBy && START_CAUSES[startedBy], endedBy && END_CAUSES[endedBy]];
+  return causes.filter(Boolean).join(' → ');
 }
 
 /** A fault of the final tour has no outage, because the tour measures none. */

@@ -14,6 +14,7 @@ import { listMaintenanceLines, listStepLines } from '../disk-steps.ts';
 import {
   leadersText,
   logRows,
+  describeEpisodes,
   describeFinalTour,
   describeHandovers,
   describeKnobs,
@@ -205,6 +206,7 @@ function runFacts(results: Results): Line[] {
     ['not tested', results.untested?.join(', ') || undefined],
     ['longest faults', describeLongestFaults(results)],
     ['handovers', describeHandovers(results)],
+    ['episodes', describeEpisodes(results)],
     ['final tour', describeFinalTour(results)],
     ['leader', describeLeaderChanges(results)],
     ...labelRows('services', listServiceFaults(results)),

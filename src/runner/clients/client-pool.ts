@@ -2,13 +2,14 @@
  * The pool of clients of a run. It dispatches operations according to the pacing and records invocations and
  * completions. It uses only the system's clock and timers, so it works on real and simulated systems alike.
  */
-import type { NodeName, Op, Outcome } from '../../base/operation.ts';
+import type { NodeName, Op, OpName, Outcome } from '../../base/operation.ts';
 import { isRefusal } from '../../base/outcomes.ts';
 import type { Random } from '../../base/random.ts';
 import { TimerSet } from '../../base/timer-set.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Recorder } from '../../history/recorder.ts';
+import { EpisodeLoad } from './episode-load.ts';
 import { HandoverLoad } from './handover-load.ts';
 import type { KeyPool } from './key-pool.ts';
 import { LeaderSearch } from './leader-search.ts';
@@ -69,6 +70,10 @@ export interface ClientPoolOptions<S = unknown> {
   readonly estimate?: Estimate | undefined;
   /** Whether the pacing `handovers` must spend nearly all operations during the faults. */
   readonly catchesUp?: boolean;
+  /** If set, `endNs` is the end of the handovers, which episodes follow with this many of the operations. */
+  readonly episodes?: { readonly ops: number; readonly endNs: number } | undefined;
+  /** The names of the operations in the mix. */
+  readonly mixed?: readonly OpName[];
   readonly random: Random;
   /** If `operations` is set, exactly these operations run, in time order, and the workload and pacing are ignored. */
   readonly operations?: readonly PlannedOperation[] | undefined;
@@ -207,11 +212,11 @@ export class ClientPool<S = unknown> implements WorkerPool {
     if (this.#stopped || this.#remaining <= 0) return 'done';
     if (this.pacer.next !== undefined) return this.pacer.next(worker);
     if (this.#search?.admits(worker.node) === false) return this.#deferToLeader(worker);
-    const { keys, workload, state } = this.#options;
+    const { keys } = this.#options;
     const slot = this.pacer.pickSlot?.(worker) ?? keys.pickSlot(worker.random);
     // An operation that the fault stalls needs a key with enough quota for others to overtake it.
     if (this.#surge.active) keys.renewIfHalfUsed(slot);
-    return workload.next(state, this.#locate(worker, keys.at(slot)));
+    return this.#generate(worker, keys.at(slot));
   }
 
   invoked(worker: Worker, op: Op): HistoryEvent {
@@ -259,6 +264,10 @@ export class ClientPool<S = unknown> implements WorkerPool {
     return { process, thread, threads: this.count, timeMs, node, key, random, seen };
   }
 
+  #generate(worker: Worker, key: number): Op | 'wait' | 'done' {
+    return this.#options.workload.next(this.#options.state, this.#locate(worker, key));
+  }
+
   #updateQuota(invocation: HistoryEvent, outcome: Outcome): void {
     const { keys, colliding } = this.#options;
     const { type } = outcome;
@@ -284,7 +293,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
   }
 
   #createPacer(): Pacer {
-    const { operations, pacing, random, faults, endNs, estimate, ops, slots, keys } = this.#options;
+    const { operations, pacing, episodes, keys, mixed = [] } = this.#options;
     const pool: PacerContext = {
       workers: this.workers,
       nowNs: () => this.system.nowNs() - this.#startNs,
@@ -296,32 +305,47 @@ export class ClientPool<S = unknown> implements WorkerPool {
     if (operations !== undefined)
       return { ...paceAsPlanned(pool, operations), skipsBackoff: pacing === 'handovers' };
     if (pacing === 'max') return { start: () => runClosedLoop(this.workers) };
-    if (pacing === 'handovers') return this.#createHandoverLoad(pool);
-    if (pacing !== 'bursts') return paceAtRate(pool, pacing.opsPerSecond);
+    if (typeof pacing === 'object') return paceAtRate(pool, pacing.opsPerSecond);
+    const isSteered = pacing === 'handovers';
+    const handovers = isSteered ? this.#createHandoverLoad(pool) : this.#createBursts(pool);
+    if (episodes === undefined) return handovers;
+    return new EpisodeLoad(pool, {
+      handovers,
+      keys,
+      endNs: episodes.endNs,
+      operations: isSteered ? mixed : [],
+      generate: (worker, key) => this.#generate(worker, key),
+    });
+  }
+
+  #createBursts(pool: PacerContext): Pacer {
+    const { random, faults, endNs, estimate, ops, slots, keys, episodes } = this.#options;
     const bursts = planBursts(random.split('bursts'), faults, endNs, {
       clients: this.count,
       nodes: this.system.nodes.length,
-      ops,
+      ops: ops - (episodes?.ops ?? 0),
       keys: slots,
       isDense: estimate !== undefined,
       pickSlot: keys.pickSlot,
     });
-    if (estimate === undefined) return paceInBursts(pool, bursts, endNs);
+    if (estimate === undefined) return paceInBursts(pool, bursts, episodes?.endNs ?? endNs);
     return paceByProgress(pool, bursts, () => estimate().share * endNs);
   }
 
   #createHandoverLoad({ workers, countRemaining }: PacerContext): Pacer {
-    const { workload, state, random, endNs, timeoutMs = 0 } = this.#options;
+    const { workload, random, endNs, timeoutMs = 0, ops, episodes } = this.#options;
+    const reserved = episodes?.ops ?? 0;
     return new HandoverLoad({
       ...this.#options,
+      ops: ops - reserved,
       workers,
       classify: this.#options.classify ?? createClassifier(workload),
       search: this.#search,
       random: random.split('handovers'),
       lengthNs: Math.max(1, endNs),
       timeoutNs: timeoutMs * MS,
-      countRemaining,
-      generate: (worker, key) => workload.next(state, this.#locate(worker, key)),
+      countRemaining: () => countRemaining() - reserved,
+      generate: (worker, key) => this.#generate(worker, key),
     });
   }
 

@@ -14,7 +14,7 @@ import type { HistoryEvent } from '../../history/event.ts';
 import type { Fault, Handover } from '../../nemesis/fault.ts';
 import type { KeyPool } from './key-pool.ts';
 import { FOLLOWER_INTERVAL_NS, type LeaderSearch } from './leader-search.ts';
-import type { Pacer } from './pacers.ts';
+import type { FaultPhase, Pacer } from './pacers.ts';
 import type { Estimate } from './pacing.ts';
 import type { Classify } from './updates.ts';
 import type { Worker } from './worker.ts';
@@ -124,7 +124,7 @@ export class HandoverLoad implements Pacer {
     this.#awaitsUpdate = false;
   }
 
-  onFault({ handover }: Fault, nodes: readonly NodeName[], phase: 'start' | 'stop'): void {
+  onFault({ handover }: Fault, nodes: readonly NodeName[], phase: FaultPhase): void {
     if (handover === undefined || this.#cancelTick === undefined) return;
     if (phase === 'start') return this.#handOver(nodes, handover);
     // If only the leader serves and no other node has replaced it, the load must return to it after its partition. With a

@@ -5,6 +5,9 @@ import type { Fault } from '../../nemesis/fault.ts';
 import type { Burst } from './pacing.ts';
 import type { Worker, WorkerPacer } from './worker.ts';
 
+/** Only the fault of an episode is reported as `due`, shortly before it starts. */
+export type FaultPhase = 'due' | 'start' | 'stop';
+
 export interface Pacer extends WorkerPacer {
   start(): void;
   stop?(): void;
@@ -13,7 +16,7 @@ export interface Pacer extends WorkerPacer {
   /** Returns a key slot that replaces the one from the key distribution, if there is one. */
   pickSlot?(worker: Worker): number | undefined;
   /** Called when a fault has been injected into `nodes`, and when it has been healed. */
-  onFault?(fault: Fault, nodes: readonly NodeName[], phase: 'start' | 'stop'): void;
+  onFault?(fault: Fault, nodes: readonly NodeName[], phase: FaultPhase): void;
   onFaultsDone?(): void;
 }
 

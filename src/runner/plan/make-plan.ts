@@ -4,6 +4,7 @@
  */
 import { given } from '../../base/given.ts';
 import { random } from '../../base/random.ts';
+import { restoresDefaults } from '../../nemesis/fault.ts';
 import { listObjectFlags } from '../options/given-objects.ts';
 import { defaultNodeCount, regionOptions, regionTimeScale } from '../../cluster/regions/regions.ts';
 import { listChecks } from './history-header.ts';
@@ -15,8 +16,9 @@ import { planFlags, planNodes, planOptions } from './plan-cluster.ts';
 import { isLeaderOnly, type PlanContext } from './plan-context.ts';
 import { planFaults, planOutlast } from './plan-faults.ts';
 import { planHandovers } from './plan-handovers.ts';
-import { applyKnobs, formatKnob, planKnobs } from './plan-knobs.ts';
+import { applyKnobs, formatKnob, isTemporary, planKnobs } from './plan-knobs.ts';
 import { planMinOps, planOps, planTimeLimit } from './plan-limits.ts';
+import { planBackgroundMaintenance } from './plan-nemesis.ts';
 import { requirePositive } from './plan-numbers.ts';
 import { planFinalPhases, planInitialCheck } from './plan-phases.ts';
 import { type PlanRequest, withoutSecrets } from './plan-request.ts';
@@ -54,7 +56,8 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
       (request.timeScale ?? 1) * regionTimeScale(regions),
   );
   const clients = planClientCount(request, context, nodes.length);
-  const planning = { context, bugs, nodes, clients, random: random(seed) };
+  const temporaryKnobs = knobs.filter(isTemporary).map(formatKnob);
+  const planning = { context, bugs, nodes, clients, temporaryKnobs, random: random(seed) };
   const nemesis = planFaults(request, planning);
   const { faults } = nemesis;
   const pacing = planPacing(request, context, nemesis);
@@ -62,6 +65,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
   checkNeeds(workload, context);
   const requestedMix = planMix(request.mix, workload, context);
   const { mix, ...storeWide } = planStoreWide(requestedMix, request, context);
+  const maintenance = planBackgroundMaintenance(request, context);
   const expectations = planExpectations(request, context);
   const plan: Plan = {
     format: 'hermes-plan/1',
@@ -81,6 +85,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     system: context.system,
     ...given({ target, build, upgrade, args: request.args, client }),
     ...(knobs.length > 0 && { knobs: knobs.map(formatKnob) }),
+    ...(faults.some(restoresDefaults) && { temporaryKnobs }),
     runtime: context.runtime,
     ...given({ hosts, flags: planFlags(request), services }),
     nodes,
@@ -102,6 +107,8 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     nemesis: nemesis.words,
     faults,
     ...given({ sequences: nemesis.sequences, coverage: nemesis.coverage }),
+    ...given({ omittedActions: nemesis.omittedActions }),
+    ...(maintenance.length > 0 && { maintenance }),
     ...(nemesis.owed.length > 0 && { owedFaults: nemesis.owed }),
     ...(request.adaptive === true && faults.length > 0 && { adaptive: true }),
     skipped: nemesis.skipped,

@@ -47,6 +47,8 @@ export interface PlanContext {
   readonly timeScale?: number;
   /** Set if the started cluster has shown that its quorum follows its membership. */
   readonly dynamicQuorum?: boolean;
+  /** What went wrong when an earlier start of this run restarted the nodes without their knobs. */
+  readonly defaultsProblem?: string;
   readonly subject: Subject;
   readonly capabilities: Capabilities;
   readonly workload: Workload;
@@ -90,6 +92,8 @@ export interface FaultPlanning {
   /** The nodes that clients connect to. */
   readonly nodes: readonly NodeName[];
   readonly clients: number;
+  /** The knobs of the seed that may change during a run. */
+  readonly temporaryKnobs?: readonly string[];
   readonly random: Random;
 }
 

@@ -21,20 +21,22 @@ import {
   isLeaderOnly,
   type PlanContext,
 } from './plan-context.ts';
+import { planEpisodes, reserveOps } from './plan-episodes.ts';
 import { planFailover, planFittedFailover } from './plan-failover.ts';
 import type { PlanRequest } from './plan-request.ts';
 import { planMix, usesTransactions } from './plan-workload.ts';
 
 /** With a smaller share of reads, a handover would mostly wait for the workload to choose one. */
 const MIN_READ_SHARE = 0.1;
-/** A third-party system gets each sequence of moves twice, unless its failover takes longer than this. */
+/** With `--nemesis`, a third-party system gets each sequence of moves twice, unless its failover takes longer than this. */
 const FAST_FAILOVER_MS = 2000;
 
 /** Returns undefined if the run keeps the classic schedule, which heals the network after each fault. */
 export function planHandovers(
   request: PlanRequest,
-  { context, bugs, nodes }: FaultPlanning,
+  planning: FaultPlanning,
 ): HandoverOptions | undefined {
+  const { context, bugs, nodes } = planning;
   const { subject, services, capabilities } = context;
   const replicas = findReplicas(nodes, services);
   const isClassic = requestsClassicSchedule(request, context, bugs);
@@ -52,7 +54,7 @@ export function planHandovers(
   const canDelay = (capabilities['link:delay'] ?? capabilities.link) === true;
   const failoverMs = planFittedFailover(request, context);
   const rounds = hasLeases && failoverMs <= FAST_FAILOVER_MS ? 2 : 1;
-  return {
+  const handovers: HandoverOptions = {
     replicas,
     bystanders: services?.groups.flat().filter((node) => !replicas.includes(node)) ?? [],
     failoverNs: failoverMs * 1e6,
@@ -74,8 +76,10 @@ export function planHandovers(
     seesWrites: seesDiskWrites(context),
     // At the highest rate, the load cannot wait for the faults.
     rounds: request.timeLimitS === undefined && request.rate !== 'max' ? rounds : undefined,
-    ops: request.ops,
+    ops: request.ops && request.ops - (isPlain ? reserveOps(request.ops) : 0),
   };
+  if (!isPlain) return handovers;
+  return { ...handovers, episodes: planEpisodes(request, planning, handovers, dependsOnMembers) };
 }
 
 /** Returns whether hermes may choose between the workload's reads and updates, and retire its keys early. */

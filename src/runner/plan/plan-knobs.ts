@@ -4,6 +4,7 @@ import { given } from '../../base/given.ts';
 import { type Random, random } from '../../base/random.ts';
 import type { PlanContext } from './plan-context.ts';
 import { requestsClassicSchedule } from './plan-handovers.ts';
+import type { Plan } from './plan.ts';
 import type { PlanRequest } from './plan-request.ts';
 import type { InjectableBug, KnobSetting } from './subject.ts';
 
@@ -93,6 +94,31 @@ export function applyKnobs(knobs: readonly KnobSetting[], fixed: PlanRequest): P
       fixed.options,
     ),
   });
+}
+
+/** The faults are timed by the failover, so a knob that changes it lasts for the whole run. */
+export function isTemporary({ failoverMs, isPermanent }: KnobSetting): boolean {
+  return failoverMs === undefined && isPermanent !== true;
+}
+
+/** Returns the arguments and options of a plan without these knobs. */
+export function removeKnobs(
+  { args, options }: Plan,
+  knobs: readonly string[],
+): Pick<Plan, 'args' | 'options'> {
+  const kept = Object.entries(options).filter((entry) => !knobs.includes(entry.join('=')));
+  return {
+    options: Object.fromEntries(kept),
+    ...(args && { args: knobs.reduce(removeArguments, args) }),
+  };
+}
+
+/** A knob may consist of several consecutive arguments. */
+export function removeArguments(args: readonly string[], knob: string): readonly string[] {
+  for (let from = 0; from < args.length; from++)
+    for (let to = from + 1; to <= args.length; to++)
+      if (args.slice(from, to).join(' ') === knob) return args.toSpliced(from, to - from);
+  return args;
 }
 
 export function formatKnob({ args = [], options = [] }: KnobSetting): string {

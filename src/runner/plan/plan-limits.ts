@@ -1,10 +1,11 @@
 /** Plans when the load ends: after a number of operations, at a time limit, or with the last fault. */
 import type { Pacing } from '../clients/pacing.ts';
-import { expectEndNs, hasHandovers, scheduleEndNs } from '../../nemesis/fault.ts';
+import { expectEndNs, findEpisodesNs, hasHandovers, scheduleEndNs } from '../../nemesis/fault.ts';
 import { regionTimeScale } from '../../cluster/regions/regions.ts';
 import { OPS_PER_SECOND } from './plan-clients.ts';
 import type { Plan } from './plan.ts';
 import type { PlanContext } from './plan-context.ts';
+import { addEpisodeOps } from './plan-episodes.ts';
 import type { PlannedFaults } from './plan-faults.ts';
 import { requireInteger, requirePositive } from './plan-numbers.ts';
 import type { PlanRequest } from './plan-request.ts';
@@ -35,8 +36,11 @@ export function planOps(
   if (endsWithFaults || (fillsTimeLimit && timeLimitS !== undefined)) return UNLIMITED_OPS;
   if (typeof pacing === 'object') {
     // A user's workload runs all its operations, so it gets a margin instead of enough for the whole limit.
-    const endNs =
+    const episodesNs = scheduleEndNs(faults) - (findEpisodesNs(faults) ?? scheduleEndNs(faults));
+    const handoversNs =
       coverage && context.module ? 1.5 * expectEndNs(faults, coverage) : scheduleEndNs(faults);
+    // The faults of the episodes also wait for the system, which takes about as long again.
+    const endNs = handoversNs + 2 * episodesNs;
     const seconds = timeLimitS ?? Math.max(10, endNs / 1e9);
     return Math.max(1, Math.ceil(pacing.opsPerSecond * seconds));
   }
@@ -46,7 +50,9 @@ export function planOps(
   // Payloads would fill the store at the higher rate.
   const isFast = pacing === 'handovers' && !request.valueBytes;
   const planned = (isFast ? HANDOVER_OPS_PER_SECOND : OPS_PER_SECOND) * (expectedS ?? userLimitS);
-  if (faults.length > 0) return Math.ceil(Math.max(DEFAULT_OPS, planned) / slowdown);
+  const usual = Math.ceil(Math.max(DEFAULT_OPS, planned) / slowdown);
+  if (coverage !== undefined && findEpisodesNs(faults) !== undefined) return addEpisodeOps(usual);
+  if (faults.length > 0) return usual;
   return timeLimitS === undefined ? Math.ceil(DEFAULT_OPS / slowdown) : UNLIMITED_OPS;
 }
 
@@ -75,5 +81,9 @@ export function planTimeLimit(
   const remainderMs = endMs > 0 ? DEFAULT_LIMIT_MS : 5 * DEFAULT_LIMIT_MS;
   // The schedule is as long as the requested operations need, but the outages of handovers hold most of them back.
   const heldBackMs = ops !== undefined && hasHandovers(faults) && !coverage ? endMs : 0;
-  return recoveryMs + endMs + heldBackMs + remainderMs;
+  const episodeWaitsNs = faults.reduce(
+    (sum, { episode, recoveryNs = 0, settleNs = 0 }) => sum + (episode ? recoveryNs + settleNs : 0),
+    0,
+  );
+  return recoveryMs + endMs + heldBackMs + Math.ceil(episodeWaitsNs / 1e6) + remainderMs;
 }

@@ -27,7 +27,12 @@ import { isReadName } from '../clients/updates.ts';
 import type { PlanRequest } from './plan-request.ts';
 import { planMix, usedOperations, usesTransactions } from './plan-workload.ts';
 import { selectStepFaults } from './step-faults.ts';
-import { holdsUserData, isSimulated, isThirdParty } from '../../base/deployment-facts.ts';
+import {
+  holdsUserData,
+  isSimulated,
+  isThirdParty,
+  ownsNodes,
+} from '../../base/deployment-facts.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import { type OwedFault, oweKinds } from '../obligations/owed-faults.ts';
 
@@ -98,8 +103,10 @@ function listOwed(
   faults: readonly Fault[],
 ): OwedFault[] {
   const named = parseNemesis(words ?? []).filter(({ asked }) => asked);
-  // A run may end before the companions that can expire, and then lists their kinds as not tested.
-  const certain = faults.filter(({ accompanies, deadlineNs }) => !accompanies || !deadlineNs);
+  // A run may end before the companions and episodes that can expire, and then lists their kinds as not tested.
+  const certain = faults.filter(
+    ({ accompanies, episode, deadlineNs }) => (!accompanies && !episode) || !deadlineNs,
+  );
   const all = [
     ...named.map(({ kind }): OwedFault => ({ kind, origin: 'named' })),
     ...oweKinds(certain, words === undefined ? 'default' : 'drawn'),
@@ -190,6 +197,12 @@ function planTrigger(
 export function listMaintenance(context: PlanContext): string[] {
   const isAllowed = !holdsUserData(context) && !isSimulated(context);
   return isAllowed ? Object.keys(context.subject.target.maintenance ?? {}) : [];
+}
+
+/** Returns the maintenance operations that run in the background. One may block the system, which `--max-outage` forbids. */
+export function planBackgroundMaintenance(request: PlanRequest, context: PlanContext): string[] {
+  const isPlain = request.nemesis === undefined && request.maxOutageS === undefined;
+  return isPlain && ownsNodes(context) ? listMaintenance(context) : [];
 }
 
 function planMaintenance(

@@ -53,6 +53,8 @@ export interface Plan {
   readonly args?: readonly string[];
   /** The settings that the seed has chosen. They are part of `args` or `options`, which alone configure the nodes. */
   readonly knobs?: readonly string[];
+  /** The knobs without which a fault with the parameter `defaults` restarts the nodes. */
+  readonly temporaryKnobs?: readonly string[];
   /** The path of the `--client` program. */
   readonly client?: string;
   readonly runtime: string;
@@ -194,6 +196,9 @@ export interface Plan {
   readonly sequences?: readonly MoveSequence[];
   /** If set, the handovers end once the run has this coverage. */
   readonly coverage?: CoverageGoal;
+  readonly omittedActions?: NonNullable<Schedule['omittedActions']>;
+  /** The target's maintenance operations that run in the background. */
+  readonly maintenance?: readonly string[];
   /** The faults that must take effect, including those that did not fit into `faults`. Older plans lack them. */
   readonly owedFaults?: readonly OwedFault[];
   /** Whether faults may be healed early (`--adaptive`). The workload then ends with the last one. */

@@ -57,6 +57,8 @@ export interface KnobSetting extends Partial<KnobValue> {
   readonly options?: readonly string[];
   /** Set if the value selects another algorithm or changes the availability, so that only hunts try it. */
   readonly isVariant?: boolean;
+  /** Set if existing data depends on the value, so that no node may restart without it. */
+  readonly isPermanent?: boolean;
 }
 
 export interface RunContext {
@@ -65,6 +67,8 @@ export interface RunContext {
   readonly workload: Workload;
   /** The directory in which nodes write their traces, if the run is traced. */
   readonly traceDir: string | undefined;
+  /** The target with which the same cluster starts, if this one is for its restart with other settings. */
+  readonly predecessor?: Target | undefined;
 }
 
 export interface TracedRun {

@@ -8,6 +8,8 @@ export interface CoverageProgress {
   /** The handovers that have ended, and the updates that were acknowledged since the first fault began. */
   readonly handovers: number;
   readonly updates: number;
+  /** Once the episodes have begun, the number of their faults that have been healed, and the total. */
+  readonly episodeFaults?: { readonly done: number; readonly total: number };
   readonly leftNs: number;
   /** The estimated share of the faults that is over. It never falls below that of the last `advance`. */
   readonly share: number;

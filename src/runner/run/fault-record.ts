@@ -5,6 +5,39 @@ import type { Fault, Link } from '../../nemesis/fault.ts';
 import { formatFault } from '../../nemesis/fault-text.ts';
 import type { MaintenanceRecord } from './maintenance.ts';
 
+/** The reasons why a fault starts, as the report shows them. */
+export const START_CAUSES = {
+  time: 'its planned time',
+  sequence: 'the previous fault',
+  companion: 'the fault that it accompanies',
+  takeover: 'a takeover',
+  operation: 'its operation',
+  message: 'its message',
+  step: 'a disk step',
+  writes: 'disk writes',
+  settled: 'a settled system',
+  busy: 'a busy system',
+  timeout: 'the timeout of its trigger',
+  postponement: 'the end of a postponement',
+  retry: 'a retry',
+} as const;
+
+export const END_CAUSES = {
+  duration: 'its planned duration',
+  limit: 'its time limit',
+  takeover: 'a takeover',
+  reaction: "the system's reaction",
+  crash: 'a crash',
+  companion: 'the fault that it accompanies',
+  preemption: 'the next fault',
+  schedule: 'the end of the other faults',
+  suspension: 'a suspension of the faults',
+  stop: 'the end of the run or phase',
+} as const;
+
+export type StartCause = keyof typeof START_CAUSES;
+export type EndCause = keyof typeof END_CAUSES;
+
 /** The outcome of one planned fault. */
 export interface FaultRecord {
   readonly fault: Fault;
@@ -19,6 +52,10 @@ export interface FaultRecord {
   /** The time at which healing started. Healing, which may include a restart, finished at `stopNs`. */
   readonly endNs: number | undefined;
   readonly stopNs: number | undefined;
+  readonly startedBy?: StartCause;
+  readonly endedBy?: EndCause;
+  /** Set if the fault of an episode was moved to the node that led when it was due. */
+  readonly hitsLeader?: true;
   readonly counters: Readonly<Record<string, number>>;
   readonly details?: readonly string[] | undefined;
   /** The disk step before which the fault crashed its first node. */

@@ -2,18 +2,21 @@
 import type { NodeName } from '../../base/operation.ts';
 import { killsNodes } from '../../nemesis/constraints.ts';
 import type { Fault } from '../../nemesis/fault.ts';
-import type { FaultRecord } from './fault-record.ts';
+import type { EndCause, FaultRecord } from './fault-record.ts';
 
 export type FaultState = { -readonly [K in keyof FaultRecord]: FaultRecord[K] } & {
   state: 'planned' | 'starting' | 'on' | 'stopping' | 'off';
   /**
    * What a due fault is waiting for. `trigger` is its operation (`--nemesis-after`) or message. `idle` means that the
    * trigger never came or that running pods were still recovering, so the fault starts once no other fault is active.
+   * The others are the stages of a start condition, which only the progress shows.
    */
-  waits: 'trigger' | 'idle' | undefined;
+  waits: 'trigger' | 'idle' | 'settling' | 'leader' | 'load' | undefined;
+  waitsSinceNs?: number;
   /** Whether the fault started late, because running pods were still recovering or the faults were suspended. */
   postponed: boolean;
-  cutShort: boolean;
+  /** If set, the fault is healed as soon as it has been injected. */
+  cutShort: EndCause | undefined;
   /** Whether the next fault in the sequence has been scheduled. */
   continued: boolean;
   /** Set once a handover has met an end condition other than its limit. */
@@ -34,7 +37,7 @@ export function initialState(fault: Fault): FaultState {
     state: 'planned',
     waits: undefined,
     postponed: false,
-    cutShort: false,
+    cutShort: undefined,
     continued: false,
   };
 }
@@ -43,10 +46,11 @@ export function isActive({ state }: FaultState): boolean {
   return state !== 'planned' && state !== 'off';
 }
 
-/** A schedule has more handovers than it expects to use, so those that have expired are not missing from the run. */
-export function isUnused({ fault, state, startNs }: FaultState): boolean {
-  const isOptional = fault.handover !== undefined || fault.accompanies === true;
-  return isOptional && state === 'off' && startNs === undefined;
+/** A schedule has more handovers and episodes than it expects to use, so those that have expired are not missing from the run. */
+export function isUnused({ fault, state, startNs, error }: FaultState): boolean {
+  const { handover, episode, accompanies } = fault;
+  const isOptional = handover !== undefined || episode !== undefined || accompanies === true;
+  return isOptional && state === 'off' && startNs === undefined && error === undefined;
 }
 
 /** Returns whether an active fault may have crashed a node, or a particular one, that has not restarted yet. */

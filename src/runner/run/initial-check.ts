@@ -118,7 +118,7 @@ function findWrongResponse(
   };
 }
 
-function isExpected({ step, outcome }: Exchange): boolean {
+export function isExpected({ step, outcome }: Exchange): boolean {
   const { expected } = step;
   if (outcome.type !== 'ok') return expected === 'mismatch';
   if (expected === 'mismatch') return false;

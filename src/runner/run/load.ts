@@ -4,7 +4,7 @@ import { random } from '../../base/random.ts';
 import type { System } from '../../cluster/system.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Recorder } from '../../history/recorder.ts';
-import { expectEndNs, hasHandovers, scheduleEndNs } from '../../nemesis/fault.ts';
+import { expectEndNs, findEpisodesNs, hasHandovers, scheduleEndNs } from '../../nemesis/fault.ts';
 import {
   type Adapter,
   adaptCounters,
@@ -17,6 +17,7 @@ import { KeyPool } from '../clients/key-pool.ts';
 import { type Estimate, sampleFaults } from '../clients/pacing.ts';
 import { type Access, type Classify, createClassifier } from '../clients/updates.ts';
 import type { Workload } from '../clients/workload.ts';
+import { countEpisodeOps } from '../plan/plan-episodes.ts';
 import type { Plan } from '../plan/plan.ts';
 import { type WriteTemplate, writeTemplate } from './final-write.ts';
 import type { OwnLoad, RunExtension } from './run-extension.ts';
@@ -76,6 +77,8 @@ export class Load {
       workload.adapter?.bind(workload, settings) ?? adaptCounters(workload, mix);
     const extended = extendSessions(options, this.own);
     this.system = this.#createAdapter ? withAdapters(extended, this.#createAdapter) : extended;
+    const endNs = scheduleEndNs(plan.faults);
+    const episodesNs = findEpisodesNs(plan.faults);
     this.clients = new ClientPool({
       ...options,
       ...plan.clients,
@@ -91,7 +94,9 @@ export class Load {
       operations: plan.operations,
       faults: listBurstFaults(plan),
       minOps: plan.operations === undefined ? plan.minOps : undefined,
-      endNs: plan.coverage ? expectEndNs(plan.faults, plan.coverage) : scheduleEndNs(plan.faults),
+      endNs: plan.coverage ? expectEndNs(plan.faults, plan.coverage) : (episodesNs ?? endNs),
+      episodes: episodesNs === undefined ? undefined : { ops: countEpisodeOps(plan), endNs },
+      mixed: Object.keys(mix).filter((f) => mix[f] !== 0),
       estimate: plan.coverage && options.estimate,
       catchesUp: plan.coverage?.ops !== undefined,
       random: random(plan.seed).split('clients'),
@@ -158,7 +163,8 @@ function listBurstFaults({ faults, workload, ops, nodes, coverage }: Plan): Plan
   // The planned times of the handovers say nothing about a run that ends by coverage.
   if (coverage !== undefined) return [];
   const isSampled = workload.module !== undefined && hasHandovers(faults);
-  return isSampled ? sampleFaults(faults, ops, nodes.length) : faults;
+  const timed = faults.filter(({ episode }) => episode === undefined);
+  return isSampled ? sampleFaults(timed, ops, nodes.length) : timed;
 }
 
 function selectWorkload(

@@ -3,11 +3,11 @@ import { describeError } from '../../base/client-error.ts';
 import { redact } from '../../base/secrets.ts';
 import { waitAtMost, waitUntil } from '../../base/timers.ts';
 
-/** The calls of a maintenance operation before one fault. They never affect the verdict, because faults make them fail. */
+/** The calls of a maintenance operation before one fault, or in the background. They never affect the verdict, because faults make them fail. */
 export interface MaintenanceRecord {
   readonly name: string;
   succeeded: number;
-  /** The first error before the fault was injected. */
+  /** The first error, unless the operation's own fault had been injected by then. */
   error?: string;
 }
 

@@ -1,10 +1,9 @@
 /** Starts the system of a run together with its extensions, and starts again if one of them asks for that. */
-import { truncateSync } from 'node:fs';
 import type { RuntimeOptions } from '../../cluster/runtime.ts';
 import type { System } from '../../cluster/system.ts';
 import type { Target } from '../../cluster/target.ts';
 import type { OpenRun, RunExtension } from './run-extension.ts';
-import { nodeLogs } from './run-logs.ts';
+import { truncateLogs } from './run-logs.ts';
 
 /** One attempt to start a run's system. */
 export interface Start {
@@ -42,8 +41,7 @@ export async function openRun(options: OpenRunOptions): Promise<OpenRun> {
       options.signal.throwIfAborted();
     }
     options.onPhase(`starting again, because ${(abandoned.signal.reason as Error).message}`);
-    // The errors of an abandoned start must not count as panics of the run.
-    for (const [, file] of nodeLogs(options.logDir)) truncateSync(file);
+    truncateLogs(options.logDir);
   }
 }
 

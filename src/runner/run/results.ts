@@ -11,6 +11,7 @@ import type { RunDirectory } from '../../history/store.ts';
 import type { RunRecord } from './run-record.ts';
 import type { StepCoverage } from '../../nemesis/step-coverage.ts';
 import { type FaultRecord, formatFaultRecord, measureFaultMs } from './fault-record.ts';
+import { countEpisodes, type EpisodeResults, findDefaultsNs } from './episodes.ts';
 import { countHandovers } from './conditions/takeover.ts';
 import { given } from '../../base/given.ts';
 import { findCaveat } from '../plan/caveat.ts';
@@ -38,7 +39,16 @@ export interface FaultResult
     Pick<Fault, 'id' | 'kind' | 'shape'>,
     Pick<
       FaultRecord,
-      'nodes' | 'links' | 'bitten' | 'counters' | 'details' | 'step' | 'maintenance'
+      | 'nodes'
+      | 'links'
+      | 'bitten'
+      | 'counters'
+      | 'details'
+      | 'step'
+      | 'maintenance'
+      | 'startedBy'
+      | 'endedBy'
+      | 'hitsLeader'
     > {
   /** A description such as `partition halves {n1 n2 | n3}`. */
   readonly text: string;
@@ -119,6 +129,11 @@ export interface Results
   readonly faults: readonly FaultResult[];
   /** The handovers after which an update and a read succeeded, if the schedule has any. */
   readonly handovers?: number;
+  readonly episodes?: EpisodeResults;
+  /** If the nodes were restarted without some knobs, the time of that restart and the knobs that stayed. */
+  readonly defaults?: { readonly sinceMs: number; readonly keptKnobs: readonly string[] };
+  /** The maintenance operations that ran in the background. */
+  readonly maintenance?: RunRecord['maintenance'];
   /** Set if the system has no failover, so that none of its handovers counts. */
   readonly fixedLeader?: true;
   /** The fault metrics, aggregated by kind. */
@@ -242,6 +257,11 @@ export function makeResults(parts: ResultParts): Results {
     service: { longestGapMs: service.longestGapMs, longestGapNode: service.longestGapNode || null },
     ...(hasHandovers(plan.faults) && { handovers: countHandovers(runRecord.faults) }),
     ...(hasHandovers(plan.faults) && parts.fixedLeader && { handovers: 0, fixedLeader: true }),
+    ...given({
+      episodes: countEpisodes(runRecord.faults),
+      defaults: describeDefaults(plan, runRecord),
+    }),
+    ...(plan.maintenance && { maintenance: runRecord.maintenance }),
     ...given({ stall: findUpdateStall(plan, liveEvents, runRecord.faults, classify) }),
     ...listViewChanges(runRecord),
     recorder: { loopDelay: parts.loopDelay },
@@ -262,6 +282,16 @@ export function makeResults(parts: ResultParts): Results {
     },
     again: parts.again,
   };
+}
+
+function describeDefaults(
+  { knobs = [], temporaryKnobs = [] }: Plan,
+  { faults }: RunRecord,
+): Results['defaults'] {
+  const sinceNs = findDefaultsNs(faults);
+  if (sinceNs === undefined) return undefined;
+  const keptKnobs = knobs.filter((knob) => !temporaryKnobs.includes(knob));
+  return { sinceMs: Math.round(sinceNs / 1e6), keptKnobs };
 }
 
 /** If only the leader serves, the system is available while any node is, so all nodes count as one without a name. */
@@ -338,6 +368,11 @@ function faultResult(
     bitten,
     counters,
     ...given({ details: record.details, step: record.step, maintenance: record.maintenance }),
+    ...given({
+      startedBy: record.startedBy,
+      endedBy: record.endedBy,
+      hitsLeader: record.hitsLeader,
+    }),
     gapMs: service[fault.id]?.gapMs ?? null,
     recoveryMs: service[fault.id]?.recoveryMs ?? null,
     ...(error !== undefined && { error }),

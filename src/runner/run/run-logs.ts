@@ -1,5 +1,5 @@
 /** Reads and cleans the logs of a run's nodes. They are streamed, because a long run can write gigabytes. */
-import { createReadStream, readdirSync } from 'node:fs';
+import { createReadStream, readdirSync, truncateSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { NodeName } from '../../base/operation.ts';
 import { MASK, redact, redactLog } from '../../base/secrets.ts';
@@ -133,4 +133,9 @@ function listLogs(directory: string): string[] {
   } catch {
     return [];
   }
+}
+
+/** Empties the logs of an abandoned start, whose errors must not count as panics of the run. */
+export function truncateLogs(dir: string): void {
+  for (const [, file] of nodeLogs(dir)) truncateSync(file);
 }

@@ -59,6 +59,7 @@ export function listUnmet(run: RunEvents, requirements: Requirements): Obligatio
   return [
     ...(requirements.unmet ?? []),
     ...(run.missingNodes ?? []).map(describeMissingNode),
+    checkJoins(run),
     ...(requirements.allowMissingFaults ? [] : faults),
     ...(requirements.isSystematic === true ? [] : exercise),
     ...findUnmet(run.obligations ?? [], run.evidence ?? []),
@@ -77,6 +78,19 @@ function describeMissingNode({ node, text, returnsEmpty }: MissingNode): Obligat
     remedy: returnsEmpty
       ? "read the nodes' logs, and check that members.leave and members.join resolve if they have nothing to do"
       : 'if a removed node needs an empty directory, set members.returnsEmpty in the target',
+  };
+}
+
+/** A join has an error only if it failed while no other fault cut off or stopped nodes. */
+function checkJoins({ faults }: RunEvents): Obligation | undefined {
+  const failed = faults.find(({ counters, error }) => counters['joined'] === 0 && error);
+  if (failed?.error === undefined) return undefined;
+  return {
+    name: 'the join of a new node',
+    level: 'default',
+    reason: 'fault-not-applied',
+    problem: failed.error,
+    remedy: "read the nodes' logs, and check the target's members.join",
   };
 }
 

@@ -12,6 +12,7 @@ import type { FinalWrite } from './final-write.ts';
 import type { WrongResponse } from './initial-check.ts';
 import type { LostHost } from './lost-hosts.ts';
 import type { FaultRecord } from './fault-record.ts';
+import type { MaintenanceRecord } from './maintenance.ts';
 import type { TimedChange } from './node-changes.ts';
 import type { Tally } from './tally.ts';
 import type { UpdateCounts } from './count-updates.ts';
@@ -60,6 +61,8 @@ export interface Progress {
   readonly faults: readonly FaultRecord[];
   /** It is set if the faults end by coverage. */
   readonly coverage?: CoverageProgress | undefined;
+  /** What the faults have been waiting for, if that takes long. No estimate of the time left holds then. */
+  readonly waiting?: string | undefined;
   readonly status: ReadonlyMap<NodeName, NodeStatus | undefined>;
   /** The progress of the phase that precedes the load, while that lasts. `name` is the plural of its unit. */
   readonly opening?:
@@ -81,6 +84,8 @@ export interface RunRecord {
   /** Its partitions are not among `faults`, because they occur without a load and so meet no obligation. */
   readonly tour?: TourRecord | undefined;
   readonly diskSteps?: StepCoverage | undefined;
+  /** The maintenance operations that ran in the background. */
+  readonly maintenance?: readonly MaintenanceRecord[];
   readonly tally: Tally;
   /** It is absent if the guest that performed the run was lost, or if an extension performed the operations. */
   readonly updates?: UpdateCounts;

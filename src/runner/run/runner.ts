@@ -8,6 +8,7 @@ import {
   targetError,
   WorkloadError,
 } from '../../base/client-error.ts';
+import { random } from '../../base/random.ts';
 import type { OnlineChecker } from '../../checkers/online/online-checker.ts';
 import type { System, SystemEvent } from '../../cluster/system.ts';
 import type { HistoryEvent } from '../../history/event.ts';
@@ -18,9 +19,11 @@ import type { Access } from '../clients/updates.ts';
 import type { Workload } from '../clients/workload.ts';
 import type { Obligation } from '../obligations/obligation.ts';
 import { endsWithFaults, type Plan } from '../plan/plan.ts';
+import { BackgroundMaintenance } from './background-maintenance.ts';
 import { ClusterMonitor } from './cluster-monitor.ts';
 import { countUpdates } from './count-updates.ts';
 import { excuseDamagedNodes } from './damaged-nodes.ts';
+import { addEpisodes } from './episodes.ts';
 import { FinalPhases } from './final-phases.ts';
 import { FinalTour } from './final-tour.ts';
 import { initialCheck, type WrongResponse } from './initial-check.ts';
@@ -95,6 +98,7 @@ export class Runner {
   readonly #load: Load;
   readonly #injector: Injector;
   readonly #nemesis: RunNemesis;
+  readonly #maintenance: BackgroundMaintenance;
   readonly #monitor: ClusterMonitor;
   readonly #finalPhases: FinalPhases;
   readonly #tour: FinalTour | undefined;
@@ -130,7 +134,7 @@ export class Runner {
       },
       onMistake: (error) => this.#abort(error),
     });
-    const { system } = options;
+    const { system, plan } = options;
     this.#injector = extensions.reduce<Injector>(
       (inner, each) => each.wrapInjector?.(inner) ?? inner,
       {
@@ -139,6 +143,13 @@ export class Runner {
       },
     );
     this.#nemesis = this.#createNemesis();
+    this.#maintenance = new BackgroundMaintenance({
+      system,
+      names: this.#nemesis.isFollower === true ? [] : (plan.maintenance ?? []),
+      random: random(plan.seed).split('background maintenance'),
+      listActiveFaults: () => this.#nemesis.listActive(),
+      onCall: (call) => this.#sample({ type: 'maintenance', ...call }),
+    });
     const run = {
       ...options,
       isDone: () => this.#phase === 'done',
@@ -207,6 +218,7 @@ export class Runner {
     if (this.#phase !== 'working') return;
     this.#perform([
       (next) => this.#heal(next),
+      (next) => this.#maintenance.stop(next),
       (next) => this.#finalPhases.awaitRecovery(next),
       (next) => this.#inspect(next),
       (next) => this.#finalPhases.makeTour(next),
@@ -286,6 +298,7 @@ export class Runner {
   #startFaults(nowNs: number, leadNs = 0): void {
     const { system, plan, clock } = this.#options;
     this.#nemesis.start(nowNs, nowNs - leadNs);
+    this.#maintenance.start();
     system.at(clock.systemNs(nowNs + plan.timeLimitMs * MS), () => this.#stopWork());
   }
 
@@ -333,6 +346,7 @@ export class Runner {
   #heal(next: () => void): void {
     const { system } = this.#options;
     this.#enter('healing');
+    this.#maintenance.stop();
     this.#load.clients.close();
     for (const extension of this.#extensions) extension.stopLoad?.();
     system.at(system.nowNs() + SETTLE_NS, next);
@@ -348,6 +362,7 @@ export class Runner {
   #finish(): void {
     if (this.#phase === 'done') return;
     this.#enter('done');
+    this.#maintenance.stop();
     for (const extension of this.#extensions) extension.finish?.();
     const { system, recorder, clock, onlineChecker } = this.#options;
     const { tally, own, workload } = this.#load;
@@ -357,6 +372,7 @@ export class Runner {
       faults: this.#nemesis.records.map((each) => this.#monitor.leader.refuteTakeover(each)),
       tour: this.#tour?.record,
       diskSteps: this.#nemesis.diskSteps,
+      maintenance: this.#maintenance.records,
       tally,
       ...(own === undefined && { updates: countUpdates(recorder.history.events, workload) }),
       failedUpdates: this.#load.failedUpdates,
@@ -412,6 +428,7 @@ export class Runner {
       earlierSteps: this.#options.earlierSteps,
       onRetry: (kind) =>
         this.#notes.push(`${kind} did not take effect as scheduled and was retried at the end`),
+      onDue: (fault) => this.#load.clients.pacer.onFault?.(fault, [], 'due'),
       onChange: (record, phase) => this.#onFault(record, phase),
       onDone: () => {
         if (endsWithFaults(plan)) system.at(system.nowNs() + FINAL_LOAD_NS, () => this.#endLoad());
@@ -534,12 +551,14 @@ export class Runner {
 
   #progress(): Progress {
     const { clock, onlineChecker } = this.#options;
+    const { records, coverage } = this.#nemesis;
     return {
       phase: this.#phase,
       timeNs: clock.nowNs(),
       tally: this.#load.tally,
-      faults: [...this.#nemesis.records, ...(this.#tour?.record?.faults ?? [])],
-      coverage: this.#nemesis.coverage?.measure(),
+      faults: [...records, ...(this.#tour?.record?.faults ?? [])],
+      coverage: coverage && addEpisodes(coverage.measure(), records),
+      waiting: this.#nemesis.describeWait?.(),
       status: this.#monitor.status,
       opening: this.#extensions.find((each) => each.open)?.describeOpening?.(),
       followed: onlineChecker?.idle === false ? onlineChecker.progress : undefined,

@@ -4,7 +4,7 @@ import type { HistoryEvent } from '../../history/event.ts';
 import type { ConditionContext } from './conditions/condition.ts';
 import type { FaultState } from './fault-state.ts';
 
-/** A fault of a sequence, with the faults that accompany it if it is a handover. */
+/** A fault of a sequence, with the faults that accompany it if it is a handover or belongs to an episode. */
 interface Turn {
   readonly entry: FaultState;
   readonly companions: FaultState[];
@@ -23,6 +23,9 @@ export class Sequences {
   readonly #sequences = new Map<number, Sequence>();
   /** The turn of each handover and of each companion. */
   readonly #turns = new Map<FaultState, Turn>();
+  /** The first fault of the episodes until it is due, and the faults that must have been healed by then. */
+  #firstEpisode: FaultState | undefined;
+  readonly #beforeEpisodes: FaultState[] = [];
   /** The functions that resume the sequences which wait for a successful operation. */
   readonly #recovering = new Set<() => void>();
 
@@ -38,7 +41,8 @@ export class Sequences {
     const { turns } = getOrCreate(this.#sequences, sequence, () => ({ turns: [], next: 0 }));
     if (!accompanies) turns.push({ entry, companions: [] });
     const turn = turns.at(-1);
-    if (turn?.entry.fault.handover === undefined) return;
+    if (entry.fault.episode === undefined) this.#beforeEpisodes.push(entry);
+    if (turn === undefined || (!turn.entry.fault.handover && !turn.entry.fault.episode)) return;
     if (accompanies) turn.companions.push(entry);
     this.#turns.set(entry, turn);
   }
@@ -50,8 +54,19 @@ export class Sequences {
       const { atNs, sequence } = entry.fault;
       if (sequence !== undefined && started.has(sequence)) continue;
       if (sequence !== undefined) started.add(sequence);
-      this.#arm(entry, atNs);
+      if (entry.fault.episode === undefined) this.#arm(entry, atNs);
+      else this.#firstEpisode = entry;
     }
+  }
+
+  /** Starts the episodes if the other sequences have ended, which they do at no planned time. */
+  startEpisodesIfDue(): void {
+    const first = this.#firstEpisode;
+    if (first === undefined) return;
+    while (this.#beforeEpisodes.at(-1)?.state === 'off') this.#beforeEpisodes.pop();
+    if (this.#beforeEpisodes.length > 0) return;
+    this.#firstEpisode = undefined;
+    this.#armAfterRecovery(first, 0);
   }
 
   observe({ type }: HistoryEvent): void {
@@ -96,10 +111,13 @@ export class Sequences {
     const next = isOver ? undefined : this.findNext(entry);
     if (next === undefined) return;
     const { atNs, forNs } = entry.fault;
+    this.#armAfterRecovery(next, Math.max(0, next.fault.atNs - atNs - forNs));
+  }
+
+  #armAfterRecovery(next: FaultState, gapNs: number): void {
     const { recoveryNs } = next.fault;
     const resume = (): void => {
-      if (this.#recovering.delete(resume))
-        this.#arm(next, this.#run.nowNs() + Math.max(0, next.fault.atNs - atNs - forNs));
+      if (this.#recovering.delete(resume)) this.#arm(next, this.#run.nowNs() + gapNs);
     };
     this.#recovering.add(resume);
     if (recoveryNs === undefined) resume();

@@ -24,6 +24,7 @@ export interface RunNemesis extends Pick<
   /** Only such a run ends by coverage. */
   readonly coverage?: NemesisRun['coverage'];
   onLoadDone?: NemesisRun['onLoadDone'];
+  describeWait?: NemesisRun['describeWait'];
   /** Whether another run observes the cluster on behalf of this one. */
   readonly isFollower?: boolean;
   /** Whether other runs use the cluster at the same time. */
@@ -51,6 +52,7 @@ export class SharedNemesis {
       recorder: {
         nemesis: (f, value) => this.#runs.forEach((run) => run.recorder.nemesis(f, value)),
       },
+      onDue: (fault) => this.#runs.forEach((run) => run.onDue?.(fault)),
       onChange: (record, phase) => this.#runs.forEach((run) => run.onChange?.(record, phase)),
       onDone: () => {
         this.#done = true;

@@ -2,6 +2,7 @@
 import { ownsNodes } from '../../base/deployment-facts.ts';
 import { joinList, plural } from '../../base/format.ts';
 import { hasHandovers } from '../../nemesis/fault.ts';
+import { RESTART } from '../../nemesis/schedules/episode-schedule.ts';
 import {
   findDataLocation,
   findMode,
@@ -12,6 +13,7 @@ import {
 import { selectKnobs } from '../plan/plan-knobs.ts';
 import { listMaintenance } from '../plan/plan-nemesis.ts';
 import type { Plan } from '../plan/plan.ts';
+import { findDefaultsNs } from './episodes.ts';
 import type { FaultRecord } from './fault-record.ts';
 
 const NEEDS_OWN_NODES = 'needs nodes that the run starts';
@@ -26,7 +28,8 @@ export function listUnused(
 ): string[] {
   return [
     describeMembers(plan, faults, context),
-    describeMaintenance(faults, context),
+    describeMaintenance(plan, faults, context),
+    describeDefaults(plan, faults),
     describeKnobs(plan, context),
     describeModes(plan, context),
   ].filter((entry) => entry !== undefined);
@@ -47,15 +50,26 @@ function describeMembers(
 }
 
 function describeMaintenance(
+  { maintenance: inBackground = [] }: Plan,
   faults: readonly FaultRecord[],
   context: PlanContext,
 ): string | undefined {
   const unused = Object.keys(context.subject.target.maintenance ?? {}).filter(
-    (name) => !faults.some(({ maintenance }) => maintenance?.name === name),
+    (name) =>
+      !inBackground.includes(name) && !faults.some(({ maintenance }) => maintenance?.name === name),
   );
   if (unused.length === 0) return undefined;
   const isPossible = listMaintenance(context).length > 0;
   return `${joinList(unused)} (${isPossible ? 'try --nemesis maintenance' : NEEDS_OWN_NODES})`;
+}
+
+function describeDefaults(
+  { knobs, omittedActions }: Plan,
+  faults: readonly FaultRecord[],
+): string | undefined {
+  if (knobs === undefined || findDefaultsNs(faults) !== undefined) return undefined;
+  const advice = [omittedActions?.[RESTART], 'try --no-knobs'].filter(Boolean).join('; ');
+  return `the default settings (${advice})`;
 }
 
 /** A knob counts as used if the nodes had one of its values, or the user's own value for the same setting. */

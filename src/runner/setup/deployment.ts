@@ -41,6 +41,7 @@ export interface OpenOptions {
   readonly onPhase: (phase: string, detail?: string) => void;
   readonly signal: AbortSignal;
   readonly upgrade?: RuntimeOptions['upgrade'];
+  readonly defaults?: RuntimeOptions['defaults'];
   readonly beforeStart?: RuntimeOptions['beforeStart'];
   /** Whether the clients of a shared cluster connect to the nodes' own addresses, to which the caller has a route. */
   readonly direct?: boolean;
@@ -172,7 +173,7 @@ export async function deployOn(
     open: (
       plan,
       runTarget,
-      { run, logDir, onPhase, signal, upgrade, sharedWith, disks, direct, beforeStart },
+      { run, logDir, onPhase, signal, upgrade, defaults, sharedWith, disks, direct, beforeStart },
     ) => {
       if (sharedWith !== undefined)
         return shareCluster(sharedWith, runTarget, getTiming(plan), run, direct);
@@ -186,6 +187,7 @@ export async function deployOn(
         logDir,
         disks: disks ?? neededDisks(plan, runTarget),
         upgrade,
+        defaults,
         beforeStart,
         detached: false,
         preloadsTarget: hasHandovers(plan.faults),

@@ -34,6 +34,7 @@ import { isUrl } from '../../cluster/target/address.ts';
 import { getSpec } from '../../cluster/target/target-spec.ts';
 import { isTemplate } from '../../cluster/target/url-target.ts';
 import type { Subject } from '../plan/subject.ts';
+import { removeKnobs } from '../plan/plan-knobs.ts';
 import { openRun } from '../run/open-run.ts';
 import type { OpenRun } from '../run/run-extension.ts';
 import type { Extension, ExtensionFactory } from './extension.ts';
@@ -160,12 +161,17 @@ async function createSetup(
       const { build: current, upgrade: next, ...rest } = plan;
       // In an image, the target locates its own executable.
       const usesImages = starter?.usesImages === true;
-      const createTarget = (version: Build | undefined): Target =>
+      const createTarget = (version: Build | undefined, predecessor?: Target): Target =>
         subject.createTarget(
-          { ...rest, ...given({ build: usesImages ? undefined : version }) },
-          { name: run, workload: workload.value, traceDir },
+          {
+            ...rest,
+            ...given({ build: usesImages ? undefined : version }),
+            ...(predecessor && removeKnobs(plan, plan.temporaryKnobs ?? [])),
+          },
+          { name: run, workload: workload.value, traceDir, predecessor },
         );
       const runTarget = createTarget(current);
+      const defaults = plan.temporaryKnobs && createTarget(current, runTarget);
       const replacement: RuntimeOptions['upgrade'] =
         next && (usesImages ? { image: next.path } : { target: createTarget(next) });
       const log = join(options.logDir, 'clients.log');
@@ -174,7 +180,7 @@ async function createSetup(
         plan.client === undefined
           ? withPayloads(runTarget, plan.seed, plan.workload.payloads, guard)
           : withClientProgram(runTarget, plan.client, plan.mode?.name, log);
-      const settings = { ...options, run, sharedWith, upgrade: replacement };
+      const settings = { ...options, run, sharedWith, upgrade: replacement, defaults };
       const flags = { ...clusterFlags, ...given(request) };
       return openRun({
         ...options,

@@ -7,7 +7,7 @@ import { getSignature } from '../../checkers/signature.ts';
 import { listSuiteEvents } from '../../checkers/suite/suite-events.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import type { History, HistoryEvent } from '../../history/event.ts';
-import { expectEndNs, hasHandovers, scheduleEndNs } from '../../nemesis/fault.ts';
+import { expectEndNs, type Fault, hasHandovers, scheduleEndNs } from '../../nemesis/fault.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { readSteps, summarizeHandovers } from './read-steps.ts';
 import { type CutRun, listRepeated, type Recipe, type Step } from './recipe.ts';
@@ -54,19 +54,26 @@ export function cutRun(run: RunToCut): CutRun[] {
 
 /** A trial has a fixed budget, so a schedule that ends by coverage gets the time that it took in the run. */
 function withFixedLength(original: Plan, { nemesis }: History): Plan {
-  const { coverage, minOps, sequences: _, ...plan } = original;
+  const { coverage, minOps, sequences: _, omittedActions: __, ...plan } = original;
   if (coverage === undefined) return plan;
-  const endNs = Math.max(
-    expectEndNs(plan.faults, coverage),
-    listScheduledEvents(original, nemesis).at(-1)?.time ?? 0,
-  );
-  const faults = plan.faults.map(({ untilLast, ...fault }) => ({
-    ...fault,
-    ...(untilLast && { forNs: endNs - fault.atNs }),
-    ...(fault.deadlineNs !== undefined && { deadlineNs: endNs }),
-  }));
+  const events = listScheduledEvents(original, nemesis);
+  const lastNs = events.at(-1)?.time ?? 0;
+  const firstId = plan.faults.find(({ episode }) => episode !== undefined)?.id;
+  const episodesNs = events.find(({ value }) => value.id === firstId)?.time;
+  const handoversNs = episodesNs ?? Math.max(expectEndNs(plan.faults, coverage), lastNs);
+  const endNs = Math.max(handoversNs, lastNs);
+  const faults = plan.faults.flatMap(({ untilLast, ...fault }): Fault | [] => {
+    if (fault.episode === undefined)
+      return {
+        ...fault,
+        ...(untilLast && { forNs: endNs - fault.atNs }),
+        ...(fault.deadlineNs !== undefined && { deadlineNs: handoversNs }),
+      };
+    if (episodesNs === undefined) return [];
+    return { ...fault, atNs: fault.atNs - coverage.limitNs + episodesNs, deadlineNs: endNs };
+  });
   // A steady rate without a least number has operations for the whole limit.
-  const share = minOps === 0 ? endNs / coverage.limitNs : 1;
+  const share = minOps === 0 ? endNs / scheduleEndNs(original.faults) : 1;
   return { ...plan, faults, ops: Math.ceil(plan.ops * share) };
 }
 

@@ -3,7 +3,7 @@ import { joinList } from '../../base/format.ts';
 import { hasStepTriggers } from '../../nemesis/fault.ts';
 import { aimAtOneNode } from '../../nemesis/groups.ts';
 import { withSteps } from './plan-trial.ts';
-import { removeArguments } from './knobs.ts';
+import { removeKnobs } from '../../runner/plan/plan-knobs.ts';
 import { listRepeated, type Recipe, type Step } from './recipe.ts';
 import { nameWithMoment } from './recipe-text.ts';
 
@@ -33,6 +33,7 @@ export function listControls(recipe: Recipe): Variant[] {
     ...(hasStepTriggers(steps) ? [timed] : []),
     ...faults,
     ...withoutUncited(recipe),
+    ...withoutMaintenance(recipe),
     ...knobs.map((knob) => withoutKnobs(recipe, [knob])),
   ];
 }
@@ -63,6 +64,7 @@ export function listWeakenings(recipe: Recipe): Variant[] {
     ...withoutPayloads(recipe),
     ...fewer,
     ...withoutUncited(recipe),
+    ...withoutMaintenance(recipe),
     ...(knobs.length > 1 ? [withoutKnobs(recipe, knobs)] : []),
     ...milder,
     ...knobs.map((knob) => withoutKnobs(recipe, [knob])),
@@ -73,9 +75,9 @@ export function listWeakenings(recipe: Recipe): Variant[] {
 function listMilder(step: Step, { plan, steps, schedule }: Recipe): [change: string, step: Step][] {
   if (schedule !== undefined) return [];
   const { kind, shape, nodes, links, params } = step;
-  const { maintenance, ...withoutMaintenance } = step;
+  const { maintenance, ...unmaintained } = step;
   const milder: [string, Step][] = [];
-  if (maintenance !== undefined) milder.push(['maintenance', withoutMaintenance]);
+  if (maintenance !== undefined) milder.push(['maintenance', unmaintained]);
   // The first crash of a chain often only causes the recovery in which the others occur.
   if (step === steps[0] && step.atStep && steps[1]?.atStep && !steps[1].atStep.sameFile)
     milder.push(['trigger', withoutTrigger(step)]);
@@ -132,12 +134,15 @@ function withoutUncited(recipe: Recipe): Variant[] {
   ];
 }
 
+function withoutMaintenance(recipe: Recipe): Variant[] {
+  const { maintenance, ...plan } = recipe.plan;
+  if (maintenance === undefined) return [];
+  return [{ name: `${joinList(maintenance)} in the background`, recipe: { ...recipe, plan } }];
+}
+
 function withoutKnobs(recipe: Recipe, removed: readonly string[]): Variant {
   const { knobs: drawn, ...plan } = recipe.plan;
   const knobs = recipe.knobs.filter((knob) => !removed.includes(knob));
-  const options = Object.entries(plan.options).filter(
-    (entry) => !removed.includes(entry.join('=')),
-  );
   return {
     name: removed.join(' '),
     recipe: {
@@ -146,8 +151,7 @@ function withoutKnobs(recipe: Recipe, removed: readonly string[]): Variant {
       plan: {
         ...plan,
         ...(drawn && knobs.length > 0 && { knobs }),
-        options: Object.fromEntries(options),
-        ...(plan.args && { args: removed.reduce(removeArguments, plan.args) }),
+        ...removeKnobs(plan, removed),
       },
     },
   };

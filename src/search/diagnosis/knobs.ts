@@ -13,11 +13,3 @@ export function listKnobs(request: PlanRequest, knobs: Knobs): string[] {
       .slice(0, 1),
   );
 }
-
-/** A knob may consist of several consecutive arguments. */
-export function removeArguments(args: readonly string[], knob: string): readonly string[] {
-  for (let from = 0; from < args.length; from++)
-    for (let to = from + 1; to <= args.length; to++)
-      if (args.slice(from, to).join(' ') === knob) return args.toSpliced(from, to - from);
-  return args;
-}

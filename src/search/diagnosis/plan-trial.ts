@@ -61,11 +61,13 @@ export function withSteps(recipe: Recipe, steps: readonly Step[]): Recipe {
   return withDuration(changed, Math.max(onceMs, clamp(REPETITIONS * onceMs, FAULTY_MS)));
 }
 
-/** Returns the faults with the kind and the planned shape of a step. Those that accompany a handover need it. */
+/** Returns the faults with the kind and the planned shape of a step. A companion needs the partition that it accompanies. */
 function selectLike(schedule: readonly Fault[], steps: readonly Step[]): Fault[] {
   const wanted = schedule.filter(({ id }) => steps.some((step) => step.id === id)).map(nameShape);
+  const hasPartition = ({ episode }: Fault): boolean =>
+    episode === undefined ? hasHandovers(steps) : wanted.includes('partition:one');
   return schedule.filter(
-    (fault) => wanted.includes(nameShape(fault)) && (!fault.accompanies || hasHandovers(steps)),
+    (fault) => wanted.includes(nameShape(fault)) && (!fault.accompanies || hasPartition(fault)),
   );
 }
 

@@ -93,6 +93,7 @@ function describeWorkload({ plan, isSizeIrrelevant }: Recipe): string {
     `${plural(clients.count, 'client')}${services ? '' : ` on ${plural(nodes.length, 'node')}`}`,
     plural(workload.keys, 'key'),
     ...describePayloads(plan),
+    ...(plan.maintenance ?? []).map((name) => `${name} in the background`),
     ...(isSizeIrrelevant ? ['small values (size does not matter)'] : []),
     `${count(Math.round((ops * 1000) / timeLimitMs))} operations per second ${length}`,
   ].join(', ');

@@ -1,7 +1,6 @@
 /** Adapts the knobs of a recipe to another build, which may spell a setting differently or lack it. */
-import { formatKnob, type Knobs } from '../../runner/plan/plan-knobs.ts';
+import { formatKnob, type Knobs, removeArguments } from '../../runner/plan/plan-knobs.ts';
 import type { KnobSetting } from '../../runner/plan/subject.ts';
-import { removeArguments } from '../diagnosis/knobs.ts';
 import type { Recipe } from '../diagnosis/recipe.ts';
 
 /** `from` holds the knobs of the recipe's build, and `to` those of the build that repeats it. They correspond by name. */

@@ -39,20 +39,20 @@ export function withRecordedFaults(plan: Plan, nemesis: readonly NemesisEvent[])
     coverage: _,
     sequences: __,
     minOps: ___,
+    omittedActions: ____,
     ...rest
   } = withRecordedTour(plan, nemesis);
   const isAdaptive = adaptive !== undefined && plan.sim === undefined;
   if (!isAdaptive && !hasHandovers(plan.faults)) return plan;
-  const faults = plan.faults.flatMap(
-    ({ id, kind, shape, nodes, links, params, forNs }): Fault[] => {
-      const [start, stop] = nemesis.filter(({ value }) => value.id === id);
-      if (start === undefined) return [];
-      const endNs = Number(stop?.value['endedNs'] ?? start.time + forNs);
-      return [
-        { id, kind, shape, nodes, links, params, atNs: start.time, forNs: endNs - start.time },
-      ];
-    },
-  );
+  const faults = plan.faults.flatMap((fault): Fault[] => {
+    const { id, kind, shape, params, forNs } = fault;
+    const [start, stop] = nemesis.filter(({ value }) => value.id === id);
+    if (start === undefined) return [];
+    // The fault of an episode may have been moved to the leader.
+    const { nodes, links } = fault.episode === undefined ? fault : start.value;
+    const endNs = Number(stop?.value['endedNs'] ?? start.time + forNs);
+    return [{ id, kind, shape, nodes, links, params, atNs: start.time, forNs: endNs - start.time }];
+  });
   return { ...rest, faults: faults.sort((a, b) => a.atNs - b.atNs) };
 }
 

@@ -2,6 +2,7 @@
 import type { System } from '../../../cluster/system.ts';
 import type { HistoryEvent } from '../../../history/event.ts';
 import type { Access } from '../../clients/updates.ts';
+import type { EndCause, StartCause } from '../fault-record.ts';
 import type { FaultState } from '../fault-state.ts';
 
 /**
@@ -14,6 +15,9 @@ export interface Condition {
   /** A start condition receives events while its fault's `waits` is set, and an end condition while the fault is on. */
   observe?(event: HistoryEvent, access: Access): void;
 }
+
+export type Begin = (cause: StartCause) => void;
+export type End = (cause: EndCause) => void;
 
 /** The run as a condition sees it. Times are relative to the start of the run. */
 export interface ConditionContext {
@@ -28,9 +32,17 @@ export interface ConditionContext {
     | 'leader'
     | 'listLeaders'
     | 'settled'
-  >;
+  > &
+    Partial<Pick<System, 'status'>>;
   readonly entries: readonly FaultState[];
+  /** Whether the system keeps its data in memory, so that a node has the data only if it serves. */
+  readonly awaitsCopies: boolean;
   listActive(): FaultState[];
+  listCompanions(entry: FaultState): readonly FaultState[];
+  /** Makes the clients busy until the fault has been injected. */
+  raiseLoad(entry: FaultState): void;
+  /** Leaves out this fault and the rest of the episodes. */
+  dropEpisodes(entry: FaultState, reason: string): void;
   /** Marks a fault that is due as waiting, so that its start condition receives the clients' events. */
   wait(entry: FaultState, reason: FaultState['waits']): void;
   nowNs(): number;

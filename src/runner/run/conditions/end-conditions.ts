@@ -1,7 +1,7 @@
 /** The conditions that decide when a fault is healed. The first one that is met applies. */
 import { type FaultState, isCrashed } from '../fault-state.ts';
 import { awaitRestart, type RestartWait } from './await-restart.ts';
-import type { Condition, ConditionContext } from './condition.ts';
+import type { Condition, ConditionContext, End } from './condition.ts';
 import type { Reactions } from './reactions.ts';
 import { whenTakenOver } from './takeover.ts';
 
@@ -13,24 +13,28 @@ export function createEndConditions(
   entry: FaultState,
   run: ConditionContext,
   reactions: Reactions,
-  { heal, handOver }: Record<'heal' | 'handOver', () => void>,
+  { heal, handOver }: Record<'heal' | 'handOver', End>,
 ): Condition[] {
   const { adaptive, handover, afterWrites } = entry.fault;
   const conditions = [whenElapsed(entry, run, heal)];
-  if (afterWrites !== undefined) conditions.push(whenCrashed(entry, run, handOver));
-  if (handover?.maxNs !== undefined) conditions.push(whenBriefElapsed(entry, run, handOver));
-  if (adaptive !== undefined) conditions.push(whenReacted(entry, reactions, heal));
-  if (handover !== undefined) conditions.push(whenTakenOver(entry, run, handOver));
+  if (afterWrites !== undefined) conditions.push(whenCrashed(entry, run, () => handOver('crash')));
+  if (handover?.maxNs !== undefined)
+    conditions.push(whenBriefElapsed(entry, run, () => handOver('limit')));
+  if (adaptive !== undefined)
+    conditions.push(whenReacted(entry, reactions, () => heal('reaction')));
+  if (handover !== undefined)
+    conditions.push(whenTakenOver(entry, run, () => handOver('takeover')));
   return conditions;
 }
 
 /** A fault that starts on schedule also ends on schedule, and any other one keeps its length. */
-function whenElapsed(entry: FaultState, run: ConditionContext, heal: () => void): Condition {
+function whenElapsed(entry: FaultState, run: ConditionContext, heal: End): Condition {
   const arm = (startNs: number): void => {
-    const { after, sequence, atNs, forNs, untilLast } = entry.fault;
+    const { after, sequence, atNs, forNs, untilLast, handover, adaptive } = entry.fault;
     const isOnSchedule = after === undefined && sequence === undefined && !entry.postponed;
-    if (entry.cutShort) heal();
-    else if (!untilLast) run.at((isOnSchedule ? atNs : startNs) + forNs, heal);
+    const cause = handover === undefined && adaptive === undefined ? 'duration' : 'limit';
+    if (entry.cutShort) heal(entry.cutShort);
+    else if (!untilLast) run.at((isOnSchedule ? atNs : startNs) + forNs, () => heal(cause));
   };
   return { arm };
 }

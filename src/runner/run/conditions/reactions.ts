@@ -15,6 +15,10 @@ const LEADER_POLL_NS = 500e6;
 const OUTAGE_NS = 700e6;
 
 export class Reactions {
+  /** The updates that have been acknowledged. */
+  updates = 0;
+  /** The time at which each node last served an operation. */
+  readonly #servedNs = new Map<NodeName, number>();
   readonly #system: Pick<System, 'nowNs' | 'at' | 'leader'>;
   /** The time of the first update that was invoked after the latest response to one. */
   #waitingSinceNs = Infinity;
@@ -28,15 +32,22 @@ export class Reactions {
   }
 
   observe(event: HistoryEvent, access: Access): void {
-    const { f, type } = event;
+    const { f, type, node } = event;
+    const nowNs = this.#system.nowNs();
+    if (type === 'ok' && node !== undefined) this.#servedNs.set(node, nowNs);
     // A node without a quorum may still serve these operations.
     if (access === 'read' || mayBePrefetched(event)) return;
-    const nowNs = this.#system.nowNs();
+    if (access === 'update') this.updates += 1;
     if (type === 'invoke') this.#waitingSinceNs = Math.min(this.#waitingSinceNs, nowNs);
     if (type === 'invoke' || !isResponse(f, { ...event, type })) return;
     if (nowNs - this.#waitingSinceNs >= OUTAGE_NS) this.#outageEndNs = nowNs;
     this.#waitingSinceNs = Infinity;
     this.#respondedNs = nowNs;
+  }
+
+  /** Returns the nodes that have served clients, but not since this time of the system. */
+  listSilent(sinceNs: number): NodeName[] {
+    return [...this.#servedNs].flatMap(([node, ns]) => (ns < sinceNs ? node : []));
   }
 
   /**

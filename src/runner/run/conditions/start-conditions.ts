@@ -1,10 +1,14 @@
 /** The conditions that decide when a fault that is due is injected. */
 import type { NodeName } from '../../../base/operation.ts';
+import type { Fault } from '../../../nemesis/fault.ts';
 import { retarget } from '../../../nemesis/retarget.ts';
 import type { FaultMoments } from '../fault-moments.ts';
+import type { StartCause } from '../fault-record.ts';
 import { type FaultState, initialState, mayStartLate } from '../fault-state.ts';
-import type { Condition, ConditionContext } from './condition.ts';
+import type { Begin, Condition, ConditionContext } from './condition.ts';
 import { whenWritten } from './disk-writes.ts';
+import { whenBusy } from './episode-start.ts';
+import type { Reactions } from './reactions.ts';
 import { whenElected } from './takeover.ts';
 
 /** How long before a fault without a step its maintenance operation starts. */
@@ -15,12 +19,16 @@ export function createStartCondition(
   entry: FaultState,
   run: ConditionContext,
   moments: FaultMoments,
-  begin: () => void,
+  reactions: Reactions,
+  begin: Begin,
 ): Condition {
-  const { atStep, maintenance } = entry.fault;
+  const { atStep, maintenance, episode, accompanies } = entry.fault;
+  if (episode !== undefined && !accompanies) return whenBusy(entry, run, reactions, begin);
   const isOver = (): boolean => run.isStopped() || entry.state !== 'planned';
   const state = { isOver, isPostponed: run.mustPostpone };
-  if (atStep !== undefined) return whenDue(run, () => void moments.awaitStep(entry, state, begin));
+  const beginAtStep = (): void => begin(entry.step === undefined ? 'timeout' : 'step');
+  if (atStep !== undefined)
+    return whenDue(run, () => void moments.awaitStep(entry, state, beginAtStep));
   const condition = selectTrigger(entry, run, begin);
   if (maintenance === undefined) return condition;
   const arm = (dueNs: number): void => {
@@ -30,16 +38,23 @@ export function createStartCondition(
   return { ...condition, arm };
 }
 
-function selectTrigger(entry: FaultState, run: ConditionContext, begin: () => void): Condition {
+function selectTrigger(entry: FaultState, run: ConditionContext, begin: Begin): Condition {
   const { after, onMessage, params, handover, afterWrites, settleNs } = entry.fault;
-  if (afterWrites !== undefined) return whenWritten(entry, run, begin);
+  const beginAsPlanned = (): void => begin(nameTimedStart(entry.fault));
+  if (entry.fault.episode !== undefined) return whenDue(run, beginAsPlanned);
+  if (afterWrites !== undefined) return whenWritten(entry, run, () => begin('writes'));
   if (entry.fault.afterTakeover) return whenElected(entry, run, begin);
   if (handover?.settleNs !== undefined)
-    return whenSettled(handover.settleNs, handover.holdNs, run, begin);
-  if (settleNs !== undefined) return whenSettled(settleNs, 0, run, begin);
-  if (params['leaderLast'] === 1) return whenFollower(entry, run, begin);
-  if (after === undefined && onMessage === undefined) return whenDue(run, begin);
+    return whenSettled(entry, handover.settleNs, handover.holdNs, run, begin);
+  if (settleNs !== undefined) return whenSettled(entry, settleNs, 0, run, begin);
+  if (params['leaderLast'] === 1) return whenFollower(entry, run, beginAsPlanned);
+  if (after === undefined && onMessage === undefined) return whenDue(run, beginAsPlanned);
   return whenTriggered(entry, run, begin);
+}
+
+function nameTimedStart({ accompanies, sequence }: Fault): StartCause {
+  if (accompanies) return 'companion';
+  return sequence === undefined ? 'time' : 'sequence';
 }
 
 function whenDue(run: ConditionContext, fn: () => void): Condition {
@@ -51,29 +66,36 @@ function whenDue(run: ConditionContext, fn: () => void): Condition {
  * `gapNs` if it cannot report that.
  */
 function whenSettled(
+  entry: FaultState,
   limitNs: number,
   gapNs: number,
   run: ConditionContext,
-  begin: () => void,
+  begin: Begin,
 ): Condition {
-  const beginAfter = (ns: number): void => run.at(run.nowNs() + ns, begin);
+  const beginAfter = (ns: number, cause: StartCause): void =>
+    run.at(run.nowNs() + ns, () => begin(cause));
   const settle = (): void => {
     if (run.listActive().some(({ fault }) => fault.kind === 'member'))
       run.at(run.nowNs() + MEMBERS_POLL_NS, settle);
-    else if (limitNs === 0) begin();
-    else if (run.system.settled === undefined) beginAfter(gapNs);
-    else run.system.settled(Math.round(limitNs / 1e6), () => beginAfter(0));
+    else if (limitNs === 0) begin('settled');
+    else if (run.system.settled === undefined) beginAfter(gapNs, 'sequence');
+    else {
+      run.wait(entry, 'settling');
+      run.system.settled(Math.round(limitNs / 1e6), (problem) =>
+        beginAfter(0, problem === undefined ? 'settled' : 'timeout'),
+      );
+    }
   };
   return whenDue(run, settle);
 }
 
 /** Waits for the fault's operation or message. The fault is injected anyway if neither occurs in time. */
-function whenTriggered(entry: FaultState, run: ConditionContext, begin: () => void): Condition {
+function whenTriggered(entry: FaultState, run: ConditionContext, begin: Begin): Condition {
   const { after, onMessage, forNs, waitNs = forNs } = entry.fault;
   const onDelivery = (target: NodeName): void => {
     if (run.isStopped() || entry.waits === undefined) return;
     Object.assign(entry, initialState(retarget(entry.fault, target)));
-    run.at(run.nowNs() + (onMessage?.delayNs ?? 0), begin);
+    run.at(run.nowNs() + (onMessage?.delayNs ?? 0), () => begin('message'));
   };
   const wait = (dueNs: number): void => {
     run.wait(entry, 'trigger');
@@ -82,7 +104,7 @@ function whenTriggered(entry: FaultState, run: ConditionContext, begin: () => vo
       cancel?.();
       if (entry.waits === undefined) return;
       run.wait(entry, 'idle');
-      if (mayStartLate(entry, run.listActive())) begin();
+      if (mayStartLate(entry, run.listActive())) begin('timeout');
     });
   };
   return {
@@ -90,7 +112,7 @@ function whenTriggered(entry: FaultState, run: ConditionContext, begin: () => vo
     observe({ type, f, node = '' }) {
       if (type !== 'ok' || f !== after) return;
       if (acceptsNode(entry, node, run.system.nodes) && mayStartLate(entry, run.listActive()))
-        begin();
+        begin('operation');
     },
   };
 }

@@ -2,7 +2,7 @@
 import type { HistoryEvent } from '../../../history/event.ts';
 import type { FaultReport, Handover } from '../../../nemesis/fault.ts';
 import type { FaultState } from '../fault-state.ts';
-import type { Condition, ConditionContext } from './condition.ts';
+import type { Begin, Condition, ConditionContext } from './condition.ts';
 
 /** A handover continues for this long after its last update, so that reads of it reach the nodes that are cut off. */
 const LAST_READS_NS = 3e6;
@@ -56,15 +56,12 @@ export function whenTakenOver(
 }
 
 /** Returns the start condition of a companion that needs a leader among the connected nodes. */
-export function whenElected(
-  entry: FaultState,
-  run: ConditionContext,
-  begin: () => void,
-): Condition {
+export function whenElected(entry: FaultState, run: ConditionContext, begin: Begin): Condition {
   const isElecting = ({ fault, state, counters }: FaultState): boolean =>
     fault.handover !== undefined && state === 'on' && !('takeoverMs' in counters);
   const poll = (): void => {
-    if (entry.cutShort || !run.listActive().some(isElecting)) begin();
+    if (entry.cutShort) begin('timeout');
+    else if (!run.listActive().some(isElecting)) begin('takeover');
     else run.at(run.nowNs() + POLL_NS, poll);
   };
   return { arm: (dueNs) => run.at(dueNs, poll) };

@@ -1,0 +1,137 @@
+/**
+ * The load of a run with episodes. It leaves the handovers to another pacer. During the episodes, it keeps a steady rate,
+ * and every client sends its operations back to back from when a fault is due until it has been injected.
+ */
+import type { NodeName, Op, OpName, Outcome } from '../../base/operation.ts';
+import type { HistoryEvent } from '../../history/event.ts';
+import type { Fault } from '../../nemesis/fault.ts';
+import type { KeyPool } from './key-pool.ts';
+import type { FaultPhase, Pacer, PacerContext } from './pacers.ts';
+import type { Worker } from './worker.ts';
+
+export interface EpisodeLoadOptions {
+  readonly handovers: Pacer;
+  readonly keys: KeyPool;
+  /** The planned end of the last episode. */
+  readonly endNs: number;
+  /** The operations of the workload, if the load may choose its keys by them. */
+  readonly operations: readonly OpName[];
+  /** Returns the operation that the workload chooses. */
+  readonly generate: (worker: Worker, key: number) => Op | 'wait' | 'done';
+}
+
+const TICK_NS = 10e6;
+const MAX_OPS_PER_SECOND = 200;
+/** The steady rate would spend this share of the remaining operations in the remaining time. The rest is for the peaks. */
+const STEADY_SHARE = 0.4;
+/** The result of such an update shows that an earlier one took effect twice, whatever has happened in between. */
+const CUMULATIVE: readonly OpName[] = ['add', 'append'];
+const MAX_DRAWS = 30;
+
+export class EpisodeLoad implements Pacer {
+  readonly #pool: PacerContext;
+  readonly #options: EpisodeLoadOptions;
+  readonly #favoursKeys: boolean;
+  /** The keys that are known to get cumulative updates, by slot. */
+  readonly #cumulativeKeys = new Map<number, number>();
+  #hasBegun = false;
+  #isFinishing = false;
+  #leftNs = 0;
+  /** The clients are busy while more than this many operations remain. */
+  #busyUntil = Infinity;
+  #tickets = 0;
+  #turn = 0;
+
+  constructor(pool: PacerContext, options: EpisodeLoadOptions) {
+    this.#pool = pool;
+    this.#options = options;
+    this.#favoursKeys = options.operations.some((f) => CUMULATIVE.includes(f));
+  }
+
+  get skipsBackoff(): boolean {
+    return !this.#hasBegun && this.#options.handovers.skipsBackoff === true;
+  }
+
+  start(): void {
+    this.#options.handovers.start();
+  }
+
+  stop(): void {
+    this.#options.handovers.stop?.();
+  }
+
+  onFault(fault: Fault, nodes: readonly NodeName[], phase: FaultPhase): void {
+    if (fault.episode === undefined) return this.#options.handovers.onFault?.(fault, nodes, phase);
+    this.#leftNs = Math.max(fault.forNs, this.#options.endNs - fault.atNs);
+    if (!this.#hasBegun) this.#begin();
+    if (phase === 'due') this.#raise(fault);
+    else if (phase === 'start') this.#busyUntil = Infinity;
+  }
+
+  onFaultsDone(): void {
+    if (!this.#hasBegun) this.#begin();
+    this.#isFinishing = true;
+  }
+
+  onOutcome(worker: Worker, invocation: HistoryEvent, outcome: Outcome): void {
+    if (!this.#hasBegun) this.#options.handovers.onOutcome?.(worker, invocation, outcome);
+    else worker.due = Number(this.#isBusy);
+  }
+
+  /** Two slots in three hold only keys with cumulative updates. */
+  pickSlot(worker: Worker): number | undefined {
+    if (!this.#hasBegun) return this.#options.handovers.pickSlot?.(worker);
+    const slot = this.#options.keys.pickSlot(worker.random);
+    if (this.#favoursKeys && slot % 3 > 0) this.#findCumulativeKey(worker, slot);
+    return slot;
+  }
+
+  get #isBusy(): boolean {
+    return this.#isFinishing || this.#pool.countRemaining() > this.#busyUntil;
+  }
+
+  #begin(): void {
+    this.#hasBegun = true;
+    this.#options.handovers.stop?.();
+    for (const worker of this.#pool.workers) worker.due = 0;
+    this.#tick();
+  }
+
+  /** A slow injection must not use up the operations of the later faults. */
+  #raise({ forNs }: Fault): void {
+    const share = ((1 - STEADY_SHARE) * forNs) / this.#leftNs;
+    this.#busyUntil = (1 - share) * this.#pool.countRemaining();
+    this.#dispatch();
+  }
+
+  #tick(): void {
+    const pool = this.#pool;
+    const affordable = (STEADY_SHARE * pool.countRemaining()) / Math.max(1, this.#leftNs);
+    const earned = Math.min(MAX_OPS_PER_SECOND / 1e9, affordable) * TICK_NS;
+    this.#tickets = Math.min(this.#tickets, 1) + earned;
+    this.#dispatch();
+    if (pool.countRemaining() > 0) pool.at(pool.nowNs() + TICK_NS, () => this.#tick());
+  }
+
+  #dispatch(): void {
+    const { workers } = this.#pool;
+    for (let tried = 0; tried < workers.length && (this.#isBusy || this.#tickets >= 1); tried++) {
+      const worker = workers[this.#turn++ % workers.length] as Worker;
+      if (!worker.idle) continue;
+      this.#tickets = Math.max(0, this.#tickets - 1);
+      worker.due = 1;
+      worker.wake();
+    }
+  }
+
+  /** Replaces the key in the slot until the workload chooses a cumulative update for it. */
+  #findCumulativeKey(worker: Worker, slot: number): void {
+    const { keys, generate } = this.#options;
+    for (let i = 0; i < MAX_DRAWS && this.#cumulativeKeys.get(slot) !== keys.at(slot); i++) {
+      const op = generate(worker, keys.at(slot));
+      if (typeof op !== 'object' || op.f === 'read') continue;
+      if (CUMULATIVE.includes(op.f)) this.#cumulativeKeys.set(slot, op.key);
+      else keys.renew(slot);
+    }
+  }
+}

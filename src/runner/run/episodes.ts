@@ -1,0 +1,112 @@
+/** Measures the episodes of a run, and lists what they left out. */
+import { joinList } from '../../base/format.ts';
+import { restoresDefaults } from '../../nemesis/fault.ts';
+import { ACTION_NAMES } from '../../nemesis/schedules/episode-schedule.ts';
+import type { PlanContext } from '../plan/plan-context.ts';
+import type { Plan } from '../plan/plan.ts';
+import type { CoverageProgress } from './coverage.ts';
+import type { FaultRecord } from './fault-record.ts';
+
+export interface EpisodeResults {
+  /** The episodes in which a fault took effect. */
+  readonly count: number;
+  /** The faults that took effect, and those of them that hit the leader. An isolation with a pause counts as one. */
+  readonly faults: number;
+  readonly onLeader: number;
+  /** Whether a node was removed while it was the leader. It is absent if the run could remove no leader. */
+  readonly removedLeader?: boolean;
+}
+
+/** For the progress, the waits are assumed to prolong each fault by this factor, and the handovers to take this share of the time. */
+const SLOWDOWN = 2;
+const HANDOVERS_SHARE = 2 / 3;
+
+export function countEpisodes(records: readonly FaultRecord[]): EpisodeResults | undefined {
+  const planned = listActions(records);
+  if (planned.length === 0) return undefined;
+  const effective = planned.filter(({ bitten }) => bitten);
+  const onLeader = effective.filter(({ hitsLeader }) => hitsLeader);
+  const mayRemove = planned.some(({ fault }) => fault.kind === 'member' && fault.episode?.leaders);
+  return {
+    count: new Set(effective.map(({ fault }) => fault.episode?.number)).size,
+    faults: effective.length,
+    onLeader: onLeader.length,
+    ...(mayRemove && { removedLeader: onLeader.some(({ fault }) => fault.kind === 'member') }),
+  };
+}
+
+/** Extends the progress of the handovers to the episodes that follow them. */
+export function addEpisodes(
+  handovers: CoverageProgress,
+  records: readonly FaultRecord[],
+): CoverageProgress {
+  const planned = listActions(records);
+  if (planned.length === 0) return handovers;
+  const done = planned.filter(({ stopNs }) => stopNs !== undefined).length;
+  const leftNs = SLOWDOWN * planned.slice(done).reduce((sum, { fault }) => sum + fault.forNs, 0);
+  if (planned[0]?.startNs === undefined)
+    return {
+      ...handovers,
+      leftNs: handovers.leftNs + leftNs,
+      share: HANDOVERS_SHARE * handovers.share,
+    };
+  const share = HANDOVERS_SHARE + ((1 - HANDOVERS_SHARE) * done) / planned.length;
+  return { ...handovers, episodeFaults: { done, total: planned.length }, leftNs, share };
+}
+
+/** Returns when the nodes were restarted with the default settings, if they were. */
+export function findDefaultsNs(records: readonly FaultRecord[]): number | undefined {
+  return records.find(({ fault, bitten }) => bitten && restoresDefaults(fault))?.startNs;
+}
+
+/** Returns the actions that never took effect, and the faults on the leader that did not occur. */
+export function listUntestedEpisodes(
+  plan: Plan,
+  records: readonly FaultRecord[],
+  context: PlanContext,
+): string[] {
+  const { omittedActions } = plan;
+  if (omittedActions === undefined) return [];
+  const planned = listActions(records);
+  const dropped = planned.find(({ startNs, error }) => startNs === undefined && error)?.error;
+  const explain = (action: string): string => {
+    const own = planned.find(({ fault }) => fault.episode?.action === action);
+    const failure = own?.error ?? own?.details?.[0] ?? dropped;
+    const hasStarted = own?.startNs !== undefined;
+    return failure ?? (hasStarted ? 'it had no effect' : 'the run was too short');
+  };
+  const isEffective = (action: string): boolean =>
+    planned.some(({ fault, bitten }) => bitten && fault.episode?.action === action);
+  // Another entry says why a system does not support membership changes.
+  const isReported = (action: string): boolean =>
+    action !== 'removal' || context.capabilities.member === true;
+  const missing = ACTION_NAMES.filter((action) => !isEffective(action) && isReported(action));
+  const groups = Map.groupBy(missing, (action) => omittedActions[action] ?? explain(action));
+  return [
+    ...Array.from(groups, ([reason, actions]) => {
+      const isAll = actions.length > 1 && !planned.some(({ bitten }) => bitten);
+      return `${isAll ? 'episodes' : `${joinList(actions)} in an episode`} (${reason})`;
+    }),
+    ...listUntestedLeaders(plan, planned, context),
+  ];
+}
+
+function listUntestedLeaders(
+  plan: Plan,
+  planned: readonly FaultRecord[],
+  { subject }: PlanContext,
+): string[] {
+  if (subject.target.leader === undefined)
+    return plan.target === undefined ? [] : ['faults on the leader (declare "leader")'];
+  const aimed = planned.filter(({ fault, bitten }) => bitten && fault.episode?.leaders);
+  const hasMissed = (some: readonly FaultRecord[]): boolean =>
+    some.length > 0 && !some.some(({ hitsLeader }) => hitsLeader);
+  if (hasMissed(aimed)) return ['faults on the leader (no node reported one)'];
+  return hasMissed(aimed.filter(({ fault }) => fault.kind === 'member'))
+    ? ['removal of the leader (no node reported one)']
+    : [];
+}
+
+function listActions(records: readonly FaultRecord[]): FaultRecord[] {
+  return records.filter(({ fault }) => fault.episode !== undefined && !fault.accompanies);
+}

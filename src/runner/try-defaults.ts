@@ -1,0 +1,92 @@
+/**
+ * A plain run restarts its nodes without the knobs. A knob may affect the files, however, so that a correct server then
+ * fails to start or lacks its data. Before the load, the run therefore writes a key, restarts the nodes without the knobs,
+ * reads the key, and restarts them with the knobs again.
+ */
+import { raceAbort } from '../base/aborted.ts';
+import { redact } from '../base/secrets.ts';
+import type { System } from '../cluster/system.ts';
+import { type Fault, type FaultReport, restoresDefaults } from '../nemesis/fault.ts';
+import { FIRST_FRESH_KEY, sleep, withSession } from './clients/send.ts';
+import type { StartedRun } from './fuzz-types.ts';
+import type { Plan } from './plan/plan.ts';
+import { checkScript, type Step } from './run/check-scripts.ts';
+import { isExpected } from './run/initial-check.ts';
+
+/** The keys below this one are reserved for the initial check. */
+const FIRST_KEY = FIRST_FRESH_KEY + 500_000;
+const RETRY_NS = 100e6;
+
+/** Returns why the nodes must keep their knobs, or undefined if they need not. After a failure, the system is unusable. */
+export async function tryDefaults(
+  system: System,
+  { plan, setup, options, observer }: StartedRun,
+): Promise<string | undefined> {
+  const { subject, workload } = setup.context;
+  // The run that made a given plan has tried it, and the built-in store declares which of its options must stay.
+  if (!plan.temporaryKnobs || options.plan !== undefined || subject.trustedClient) return undefined;
+  observer.onPhase?.('trial restart without the knobs');
+  const signal = AbortSignal.any([options.interrupt, options.abort]);
+  const trial = writeAndRestart(system, plan, workload.model === 'list-append');
+  const exited = Promise.withResolvers<string>();
+  system.onEvent((event) => {
+    if (event.type === 'exit')
+      exited.resolve(`${event.node} exited with ${event.signal ?? `code ${event.code}`}`);
+  });
+  const problem = await raceAbort(Promise.race([trial, exited.promise]), signal);
+  return problem && redact(problem);
+}
+
+async function writeAndRestart(
+  system: System,
+  plan: Plan,
+  lists: boolean,
+): Promise<string | undefined> {
+  const restart = plan.faults.find(restoresDefaults) as Fault;
+  let key = FIRST_KEY;
+  // An update without a response may still take effect, so each attempt has its own key.
+  const hasWritten = await retry(system, plan, () => createScript(plan, ++key, lists).slice(0, -1));
+  if (!hasWritten) return 'no key could be written';
+  for (const defaults of [1, 0]) {
+    const { error } = await crash(system, { ...restart, params: { defaults } });
+    if (error !== undefined) return error;
+    if (!(await retry(system, plan, () => createScript(plan, key, lists).slice(-1))))
+      return 'a key could not be read again';
+  }
+  return undefined;
+}
+
+/** Returns the updates of a fresh key and then its read. */
+function createScript({ initialCheck }: Plan, key: number, lists: boolean): Step[] {
+  const { operations = [] } = initialCheck ?? {};
+  const scripts = operations.map((f) => checkScript(f, key, lists));
+  const isUsable = (steps: readonly Step[]): boolean =>
+    steps.at(-1)?.expected !== undefined && steps.every(({ f }) => operations.includes(f));
+  const script = scripts.find(isUsable) ?? [];
+  // A mode may allow stale reads, so only the last one is kept, and it is repeated.
+  return script.filter(({ f }, i) => f !== 'read' || i === script.length - 1);
+}
+
+async function crash(system: System, fault: Fault): Promise<FaultReport> {
+  const report = await new Promise<FaultReport>((resolve) => system.inject(fault, resolve));
+  if (report.error !== undefined) return report;
+  return new Promise((resolve) => system.undo(fault.id, resolve));
+}
+
+/** Tries the nodes in turn, and returns whether one gave the expected responses in time. */
+async function retry(system: System, plan: Plan, listSteps: () => Step[]): Promise<boolean> {
+  const untilNs = system.nowNs() + plan.final.rejoinMs * 1e6;
+  for (let turn = 0; system.nowNs() < untilNs; turn++) {
+    const node = system.nodes[turn % system.nodes.length] as string;
+    const hasSucceeded = await withSession(system, node, async (send) => {
+      for (const step of listSteps()) {
+        const { f, key, value } = step;
+        if (!isExpected({ step, outcome: await send({ f, key, value }) })) return false;
+      }
+      return true;
+    });
+    if (hasSucceeded) return true;
+    await sleep(system, RETRY_NS);
+  }
+  return false;
+}
