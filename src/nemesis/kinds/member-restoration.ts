@@ -73,8 +73,23 @@ export class MemberRestoration implements Restorer {
   }
 
   admit(active: ActiveFault, node: NodeName): void {
-    const awaitJoin = startWork(this.#retryAfterOutages(() => this.#site.members.join(node)));
-    this.#added.set(node, { active, awaitJoin });
+    this.#added.set(node, { active, awaitJoin: startWork(this.#admit(node)) });
+  }
+
+  /** A node that can be emptied gets its second attempt only after that. */
+  *#admit(node: NodeName): Work<boolean> {
+    const { members } = this.#site;
+    const join = (): Work<boolean> => members.join(node);
+    return yield* (yield* members.describe()).returnsEmpty ? join() : this.#retryAfterOutages(join);
+  }
+
+  /** An outage may have rolled a join back without the node noticing. An operator would then start it again without data. */
+  *#admitAgain(node: NodeName, active: ActiveFault): Work<boolean> {
+    const { members } = this.#site;
+    if (!(yield* members.describe()).returnsEmpty) return false;
+    active.details = [`${node} needed a second attempt to join`];
+    yield* this.#empty([node]);
+    return yield* this.#retryAfterOutages(() => members.join(node));
   }
 
   *exclusively(change: Work<void>): Work<void> {
@@ -129,7 +144,7 @@ export class MemberRestoration implements Restorer {
   /** The join is completed first, because `leave` may reject for a node that has never been a member. */
   *#dismiss(node: NodeName, { active, awaitJoin }: AddedNode): Work<void> {
     const { members } = this.#site;
-    const hasJoined = yield* awaitJoin();
+    const hasJoined = (yield* awaitJoin()) || (yield* this.#admitAgain(node, active));
     active.counters['joined'] = hasJoined ? 1 : 0;
     if (!hasJoined) active.error = this.#giveUp(node);
     const hasLeft = yield* this.#retryAfterOutages(() => members.leave(node));

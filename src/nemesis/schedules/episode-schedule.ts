@@ -60,8 +60,9 @@ export const RESTART = 'restart';
 const SEQUENCE = 2;
 const MAX_FAULTS_PER_EPISODE = 3;
 /** The duration of a fault in percent of a failover, so that the node returns before, during or after the election. */
-const MIN_PERCENT = 50;
-const MAX_PERCENT = 120;
+const PERCENTS = [50, 120] as const;
+/** A fragile system takes long to readmit a node that it has given up on, which its handovers have already tested. */
+const FRAGILE_PERCENTS = [10, 50] as const;
 /** The limits of the waits for the system to serve again and to get busy, in failovers. */
 const RECOVERY_FAILOVERS = 3;
 const BUSY_FAILOVERS = 0.5;
@@ -73,6 +74,14 @@ const RESTART_NS = 30e6;
 /** A run of many hours has longer gaps instead of more faults, so that its plan can be stored and printed. */
 const MAX_FAULTS = 10_000;
 
+/** Returns whether the run may have episodes, and draw this action in them. */
+export function hasEpisodes(
+  options: EpisodeOptions | undefined,
+  action: Action = 'isolation',
+): boolean {
+  return options !== undefined && options.obstacles[action] === undefined;
+}
+
 export function buildEpisodes(
   random: Random,
   { fromNs, toNs }: EpisodePeriod,
@@ -82,8 +91,7 @@ export function buildEpisodes(
   const { failoverNs } = cluster;
   const deadlineNs = toNs && Math.round(toNs - END_FAILOVERS * failoverNs);
   const lengthNs = deadlineNs === undefined ? undefined : deadlineNs - fromNs;
-  const isPermitted = options.obstacles['isolation'] === undefined;
-  if (!isPermitted || (lengthNs !== undefined && lengthNs <= 0)) return [];
+  if (!hasEpisodes(options) || (lengthNs !== undefined && lengthNs <= 0)) return [];
   const gapNs = Math.round(Math.max(GAP_FAILOVERS * failoverNs, (lengthNs ?? 0) / MAX_FAULTS));
   const draws = drawActions(random, lengthNs, gapNs, cluster, options);
   const episodes = group(random, draws, options.isFragile ? 1 : MAX_FAULTS_PER_EPISODE).map(
@@ -121,6 +129,7 @@ function drawActions(
   { obstacles, knowsLeader, isFragile }: EpisodeOptions,
 ): Draw[] {
   const permitted = ACTION_NAMES.filter((action) => obstacles[action] === undefined);
+  const [minPercent, maxPercent] = isFragile ? FRAGILE_PERCENTS : PERCENTS;
   const nodes = random.shuffle(replicas);
   const draws: Draw[] = [];
   let plannedNs = 0;
@@ -131,7 +140,7 @@ function drawActions(
       const sparesLeader = action === 'removal' && fixedLeader === true;
       const candidates = nodes.filter((node) => !sparesLeader || node !== replicas[0]);
       const node = candidates[draws.length % candidates.length] as NodeName;
-      const forNs = Math.round((random.between(MIN_PERCENT, MAX_PERCENT) * failoverNs) / 100);
+      const forNs = Math.round((random.between(minPercent, maxPercent) * failoverNs) / 100);
       const hitsLeader = knowsLeader && !sparesLeader && action !== spared;
       draws.push({ action, node, hitsLeader, forNs });
       plannedNs += gapNs + forNs;

@@ -11,7 +11,7 @@ import type { Random } from '../../base/random.ts';
 import { allLinks, cut, inOrder, linkSelection } from '../draw.ts';
 import type { CoverageGoal, Fault, Handover, MoveSequence, Schedule } from '../fault.ts';
 import type { FaultKind } from '../kinds.ts';
-import type { EpisodeOptions } from './episode-schedule.ts';
+import { type EpisodeOptions, hasEpisodes } from './episode-schedule.ts';
 import { type CompanionOptions, Companions } from './handover-companions.ts';
 import { drawSingleChanges, listChanges } from './handover-members.ts';
 import {
@@ -99,6 +99,8 @@ const OPS_SHARE = 0.91;
 const MIN_AWAITED_OPS = 1000;
 /** The limit of a run that ends by coverage allows for this many failovers per handover. */
 const LIMIT_FAILOVERS = 4;
+/** If episodes follow, the handovers need only this share of their usual time. */
+const SHARE_BEFORE_EPISODES = 0.7;
 const MIN_LIMIT_NS = 60e9;
 /** The handovers beyond the goal, which a run uses only if it lacks updates. */
 const SPARE_HANDOVERS = 24;
@@ -167,10 +169,14 @@ export function buildHandoverSchedule(
   const period = { fromNs: startNs, toNs };
   const { handovers, coverage } = drawHandovers(random, companions, sequences, period, options);
   const hasTime = toNs - fromNs >= MIN_CHANGE_FAILOVERS * options.failoverNs;
-  const preceding = [
-    ...(options.membership === 'single' && hasTime
+  const changes =
+    options.membership === 'single' && hasTime
       ? drawSingleChanges(random.split('members'), options.replicas, options.fixedLeader)
-      : []),
+      : [];
+  // Episodes that no time limit can cut short remove a node too.
+  const hasRemoval = coverage !== undefined && hasEpisodes(options.episodes, 'removal');
+  const preceding = [
+    ...changes.filter(({ shape }) => shape !== 'leave' || !hasRemoval),
     ...companions.listPreceding(),
   ];
   const faults = [
@@ -337,7 +343,7 @@ function planCoverage(
   goal: number,
   fromNs: number,
   minNs: number,
-  { failoverNs, dynamicQuorum, steersLoad, ops = Infinity }: HandoverOptions,
+  { failoverNs, dynamicQuorum, steersLoad, episodes, ops = Infinity }: HandoverOptions,
 ): CoverageGoal {
   const handovers = Math.min(goal, Math.ceil(ops / OPS_PER_HANDOVER));
   const allowedNs = handovers * (LIMIT_FAILOVERS * failoverNs + (dynamicQuorum ? RESTART_NS : 0));
@@ -347,7 +353,7 @@ function planCoverage(
     ...(steersLoad &&
       ops >= MIN_AWAITED_OPS &&
       ops < Infinity && { ops: Math.floor(ops * OPS_SHARE) }),
-    minNs,
+    minNs: hasEpisodes(episodes) ? Math.round(SHARE_BEFORE_EPISODES * minNs) : minNs,
     limitNs: Math.round(Math.max(MIN_LIMIT_NS, 2 * minNs, fromNs + allowedNs)),
     handoverNs: failoverNs,
   };

@@ -1,5 +1,4 @@
 /** Names what the faults of a run are waiting for, so that a long wait does not look like a hang. */
-import { joinList } from '../../base/format.ts';
 import { KINDS } from '../../nemesis/kinds.ts';
 import type { FaultState } from './fault-state.ts';
 
@@ -12,19 +11,27 @@ const WAITS: Readonly<Partial<Record<NonNullable<FaultState['waits']>, string>>>
 };
 
 export function describeWait(current: readonly FaultState[], nowNs: number): string | undefined {
-  const events = current.flatMap((entry) => nameAwaited(entry, nowNs - NOTICED_NS) ?? []);
-  return events.length === 0 ? undefined : `waiting for ${joinList([...new Set(events)])}`;
+  const overdue = current.filter((entry) => (findWaitStartNs(entry) ?? nowNs) < nowNs - NOTICED_NS);
+  const events = Array.from(Map.groupBy(overdue, nameAwaited)).flatMap(([event, entries]) => {
+    if (event === undefined) return [];
+    if (entries[0]?.state === 'planned') return event;
+    const nodes = new Set(entries.flatMap((entry) => entry.nodes));
+    return `${[...nodes].join(', ') || 'a new node'} ${event}`;
+  });
+  return events.length === 0 ? undefined : `waiting for ${events.join(', and for ')}`;
 }
 
-function nameAwaited(entry: FaultState, beforeNs: number): string | undefined {
-  const { fault, state, waits, waitsSinceNs, startNs, endNs } = entry;
-  const sinceNs = { planned: waitsSinceNs, starting: startNs, stopping: endNs }[state as string];
-  if (sinceNs === undefined || sinceNs > beforeNs) return undefined;
+function findWaitStartNs({ state, waitsSinceNs, startNs, endNs }: FaultState): number | undefined {
+  if (state === 'planned') return waitsSinceNs;
+  if (state === 'starting') return startNs;
+  return state === 'stopping' ? endNs : undefined;
+}
+
+function nameAwaited({ fault, state, waits }: FaultState): string | undefined {
   if (state === 'planned') return waits && WAITS[waits];
-  const nodes = entry.nodes.join(', ') || 'a new node';
   if (fault.kind !== 'member')
-    return state === 'stopping' && KINDS[fault.kind].restarts ? `${nodes} to restart` : undefined;
-  if (fault.shape === 'add') return `${nodes} to join and leave again`;
-  const isJoining = (fault.shape === 'join') === (state === 'starting');
-  return `${nodes} to ${isJoining ? 'join' : 'leave'}`;
+    return state === 'stopping' && KINDS[fault.kind].restarts ? 'to restart' : undefined;
+  if (fault.shape === 'add') return 'to join and leave again';
+  if (fault.shape === 'join') return state === 'starting' ? 'to join' : 'to leave';
+  return state === 'starting' ? 'to leave' : 'to rejoin';
 }
