@@ -37,7 +37,7 @@ const NEEDS_ISOLATION = [
   'src/history/scratch-file',
   'src/kv/{bugs/finding-arguments,server/{client-server,response-delay}}',
   'src/report/markdown/bug-report',
-  'src/runner/{run/{log-times,conditions/reactions},setup/test-setup}',
+  'src/runner/{run/{background-maintenance,log-times,conditions/reactions},setup/test-setup}',
   'src/search/hunt/hunt-loop',
   'targets/{shared/retry,url/*}',
 ].map((name) => `${name}.test.ts`);

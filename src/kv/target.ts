@@ -92,8 +92,7 @@ function listKnobs({ options }: Protocol): NonNullable<Subject['knobs']> {
   const knobs = Object.entries(options).map(([name, option]) => {
     const isSwitch = typeof option.default === 'boolean';
     const { others = isSwitch ? [!option.default] : [], isVariant = isSwitch } = option;
-    const traits = { isVariant, isPermanent: option.isPermanent === true };
-    return [name, others.map((value) => ({ options: [`${name}=${value}`], ...traits }))] as const;
+    return [name, others.map((value) => ({ options: [`${name}=${value}`], isVariant }))] as const;
   });
   return Object.fromEntries(knobs);
 }

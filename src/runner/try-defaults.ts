@@ -23,7 +23,7 @@ export async function tryDefaults(
   { plan, setup, options, observer }: StartedRun,
 ): Promise<string | undefined> {
   const { subject, workload } = setup.context;
-  // The run that made a given plan has tried it, and the built-in store declares which of its options must stay.
+  // The run that made a given plan has tried it, and no knob of the built-in store affects its files.
   if (!plan.temporaryKnobs || options.plan !== undefined || subject.trustedClient) return undefined;
   observer.onPhase?.('trial restart without the knobs');
   const signal = AbortSignal.any([options.interrupt, options.abort]);

@@ -50,8 +50,6 @@ export interface ProtocolOption {
   readonly others?: readonly number[];
   /** Set if the other values reduce the availability, so that only hunts try them. A Boolean is always a variant. */
   readonly isVariant?: true;
-  /** Set if the option determines the quorums, so that a cluster must keep its value. */
-  readonly isPermanent?: true;
   /** A one-line description. */
   readonly about: string;
 }

@@ -58,9 +58,10 @@ export const ACTION_NAMES = Object.keys(ACTIONS) as Action[];
 export const RESTART = 'restart';
 
 const SEQUENCE = 2;
+const ROUNDS = 3;
 const MAX_FAULTS_PER_EPISODE = 3;
 /** The duration of a fault in percent of a failover, so that the node returns before, during or after the election. */
-const PERCENTS = [50, 120] as const;
+const PERCENTS = [40, 110] as const;
 /** A fragile system takes long to readmit a node that it has given up on, which its handovers have already tested. */
 const FRAGILE_PERCENTS = [10, 50] as const;
 /** The limits of the waits for the system to serve again and to get busy, in failovers. */
@@ -118,8 +119,8 @@ export function buildEpisodes(
 }
 
 /**
- * Draws rounds of all permitted actions in a random order. Without a length, there are two, of which the second has no
- * removal, which takes as long as several other actions. A fragile system is slow to settle, and gets only the first.
+ * Draws rounds of all permitted actions in a random order. Without a length, there are three, of which only the first has a
+ * removal, which takes as long as several other actions. A fragile system is slow to settle, and gets only that round.
  */
 function drawActions(
   random: Random,
@@ -148,7 +149,8 @@ function drawActions(
   };
   drawRound(permitted);
   if (lengthNs !== undefined) while (plannedNs < lengthNs) drawRound(permitted);
-  else if (!isFragile) drawRound(permitted.filter((action) => action !== 'removal'));
+  else if (!isFragile)
+    for (let i = 1; i < ROUNDS; i++) drawRound(permitted.filter((action) => action !== 'removal'));
   return draws;
 }
 

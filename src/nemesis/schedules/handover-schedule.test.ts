@@ -228,18 +228,15 @@ describe('the membership', () => {
       expect(completed).toContain('crash after a membership change');
     }
   });
+});
 
-  test('takes the place of repeated sequences, and leaves out none of the others', () => {
-    const twice = { ...DURABLE, rounds: 2 };
-    const unchanged = [...drawSchedules(20, { ...twice, membership: undefined })];
-    for (const [i, { handovers, sequences, coverage }] of [...drawSchedules(20, twice)].entries()) {
-      expect(coverage!.handovers).toBeLessThan(unchanged[i]!.coverage!.handovers);
-      const required = handovers.slice(0, coverage!.handovers);
-      const isRemoval = ({ handover }: Fault) => handover!.completes?.startsWith('removals');
-      expect(required.filter(isRemoval)).toHaveLength(2);
-      expect(new Set(required.flatMap(({ handover }) => handover!.completes ?? []))).toEqual(
-        new Set(sequences.flatMap(({ name, obstacle }) => (obstacle ? [] : name))),
-      );
-    }
-  });
+test('a run with episodes attempts each possible sequence once', () => {
+  const episodes = { obstacles: {}, knowsLeader: true, isFragile: false };
+  const plain = { membership: 'moves', rounds: 2, episodes } as const;
+  for (const { handovers, sequences, coverage } of drawSchedules(20, plain)) {
+    const required = handovers.slice(0, coverage!.handovers);
+    expect(required.flatMap(({ handover }) => handover!.completes ?? []).toSorted()).toEqual(
+      sequences.flatMap(({ name, obstacle }) => (obstacle ? [] : name)).toSorted(),
+    );
+  }
 });

@@ -301,10 +301,9 @@ function drawRequiredMoves(
 ): Move[] {
   const names = drawRound(random, sequences);
   if (rounds === undefined) return listMoves(startWithMemberChanges(names, sequences));
-  if (episodes !== undefined) return listMoves(addMemberChanges(names, sequences));
-  const count = Math.floor((rounds * ROUND_MOVES) / listMoves(names).length);
+  const count = episodes ? 1 : Math.floor((rounds * ROUND_MOVES) / listMoves(names).length);
   for (let i = 1; i < count; i++) names.push(...drawRound(random, sequences));
-  return listMoves(names);
+  return listMoves(addMemberChanges(names, sequences));
 }
 
 function describeMove(

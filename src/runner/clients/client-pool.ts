@@ -216,7 +216,9 @@ export class ClientPool<S = unknown> implements WorkerPool {
     const slot = this.pacer.pickSlot?.(worker) ?? keys.pickSlot(worker.random);
     // An operation that the fault stalls needs a key with enough quota for others to overtake it.
     if (this.#surge.active) keys.renewIfHalfUsed(slot);
-    return this.#generate(worker, keys.at(slot));
+    const op = this.#generate(worker, keys.at(slot));
+    const redraws = typeof op === 'object' && this.pacer.redraws?.(op) === true;
+    return redraws ? this.#generate(worker, op.key) : op;
   }
 
   invoked(worker: Worker, op: Op): HistoryEvent {
@@ -313,7 +315,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
       handovers,
       keys,
       endNs: episodes.endNs,
-      operations: isSteered ? mixed : [],
+      operations: isSteered ? mixed : undefined,
       generate: (worker, key) => this.#generate(worker, key),
     });
   }

@@ -14,8 +14,8 @@ export interface EpisodeLoadOptions {
   readonly keys: KeyPool;
   /** The planned end of the last episode. */
   readonly endNs: number;
-  /** The operations of the workload, if the load may choose its keys by them. */
-  readonly operations: readonly OpName[];
+  /** The operations of the workload, if the load may choose among them. */
+  readonly operations: readonly OpName[] | undefined;
   /** Returns the operation that the workload chooses. */
   readonly generate: (worker: Worker, key: number) => Op | 'wait' | 'done';
 }
@@ -45,7 +45,7 @@ export class EpisodeLoad implements Pacer {
   constructor(pool: PacerContext, options: EpisodeLoadOptions) {
     this.#pool = pool;
     this.#options = options;
-    this.#favoursKeys = options.operations.some((f) => CUMULATIVE.includes(f));
+    this.#favoursKeys = options.operations?.some((f) => CUMULATIVE.includes(f)) === true;
   }
 
   get skipsBackoff(): boolean {
@@ -86,8 +86,17 @@ export class EpisodeLoad implements Pacer {
     return slot;
   }
 
+  /** A fault can lose or repeat only the updates that it finds in flight. */
+  redraws({ f }: Op): boolean {
+    return f === 'read' && this.#isRaised && this.#options.operations !== undefined;
+  }
+
+  get #isRaised(): boolean {
+    return this.#pool.countRemaining() > this.#busyUntil;
+  }
+
   get #isBusy(): boolean {
-    return this.#isFinishing || this.#pool.countRemaining() > this.#busyUntil;
+    return this.#isFinishing || this.#isRaised;
   }
 
   #begin(): void {

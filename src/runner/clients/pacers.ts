@@ -15,6 +15,8 @@ export interface Pacer extends WorkerPacer {
   next?(worker: Worker): Op | 'done';
   /** Returns a key slot that replaces the one from the key distribution, if there is one. */
   pickSlot?(worker: Worker): number | undefined;
+  /** Returns whether the workload should choose once more instead of this operation. */
+  redraws?(op: Op): boolean;
   /** Called when a fault has been injected into `nodes`, and when it has been healed. */
   onFault?(fault: Fault, nodes: readonly NodeName[], phase: FaultPhase): void;
   onFaultsDone?(): void;

@@ -23,7 +23,7 @@ import type { Plan } from './plan.ts';
 /** The handovers need all the operations of a smaller load. */
 const MIN_OPS = 2000;
 /** Without a time limit, the episodes get a third of the operations, up to this number. */
-const MAX_EPISODE_OPS = 4000;
+const MAX_EPISODE_OPS = 6000;
 /** The updates whose effect a read can confirm. */
 const READABLE_UPDATES: readonly string[] = ['write', 'cas', 'getset', 'add', 'append'];
 

@@ -16,7 +16,8 @@ async function plan(flags: PlanRequest, more: Partial<PlanContext> = {}) {
 
 async function listShapes(flags: PlanRequest, more?: Partial<PlanContext>) {
   const { faults } = await plan(flags, more);
-  return [...new Set(faults.map(({ kind, shape }) => `${kind}:${shape}`))];
+  const beforeEpisodes = faults.filter(({ episode }) => episode === undefined);
+  return [...new Set(beforeEpisodes.map(({ kind, shape }) => `${kind}:${shape}`))];
 }
 
 describe('a run has handovers', () => {
@@ -201,7 +202,13 @@ describe('the membership', () => {
     [{ protocol: 'craq' }, {}],
     [{ protocol: 'raft' }, { dynamicQuorum: true }],
   ])('changes one node at a time, before the handovers, with %j and %j', async (...args) => {
-    const sequence = (await plan(...args)).faults.filter((fault) => fault.sequence !== undefined);
+    const [flags, more] = args;
+    const listSequence = async (limit: PlanRequest) =>
+      (await plan({ ...flags, ...limit }, more)).faults.filter((fault) => fault.sequence === 1);
+    // Without a time limit, the removal is left to the episodes.
+    const unlimited = (await listSequence({})).filter(({ kind }) => kind === 'member');
+    expect(unlimited).toMatchObject([{ shape: 'join' }]);
+    const sequence = await listSequence({ timeLimitS: 16 });
     const changes = sequence.filter(({ kind }) => kind === 'member');
     expect(changes).toEqual(sequence.slice(0, 2));
     expect(changes).toMatchObject([

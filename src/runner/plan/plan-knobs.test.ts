@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { fromKeys } from '../../base/from-keys.ts';
 import { prepareTest } from '../../extensions/extensions.ts';
-import { FAULT_KINDS } from '../../nemesis/fault.ts';
+import { FAULT_KINDS, restoresDefaults } from '../../nemesis/fault.ts';
 import { makePlan } from './make-plan.ts';
+import type { Plan } from './plan.ts';
 import type { PlanContext } from './plan-context.ts';
 import type { Knobs } from './plan-knobs.ts';
 import { formatRepeatCommand, type PlanRequest } from './plan-request.ts';
-import type { Plan } from './plan.ts';
 
 const SEEDS = Array.from({ length: 64 }, (_, i) => i + 1);
 const ELECTIONS: Knobs = { elections: [{ args: ['--timeout', '9'], failoverMs: 4000 }] };
@@ -43,9 +43,15 @@ test('nearly every seed gives each knob its extreme value, and some try the othe
 });
 
 test('the knobs change no other draw of a seed', async () => {
-  const { knobs, options: _, ...drawn } = (await prepare({}))(1);
-  expect(knobs).toBeDefined();
-  expect((await prepare({ knobs: false }))(1)).toEqual({ ...drawn, options: {} });
+  const listDraws = ({ faults, ops, clients, workload }: Plan) => [
+    { ops, clients, workload },
+    ...faults
+      .filter((fault) => !restoresDefaults(fault))
+      .map(({ kind, shape, nodes, links, params }) => ({ kind, shape, nodes, links, params })),
+  ];
+  const drawn = (await prepare({}))(1);
+  expect(drawn.knobs).toBeDefined();
+  expect(listDraws((await prepare({ knobs: false }))(1))).toEqual(listDraws(drawn));
 });
 
 test.each<PlanRequest>([

@@ -97,8 +97,8 @@ export function applyKnobs(knobs: readonly KnobSetting[], fixed: PlanRequest): P
 }
 
 /** The faults are timed by the failover, so a knob that changes it lasts for the whole run. */
-export function isTemporary({ failoverMs, isPermanent }: KnobSetting): boolean {
-  return failoverMs === undefined && isPermanent !== true;
+export function isTemporary({ failoverMs }: KnobSetting): boolean {
+  return failoverMs === undefined;
 }
 
 /** Returns the arguments and options of a plan without these knobs. */

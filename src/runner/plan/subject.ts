@@ -57,8 +57,6 @@ export interface KnobSetting extends Partial<KnobValue> {
   readonly options?: readonly string[];
   /** Set if the value selects another algorithm or changes the availability, so that only hunts try it. */
   readonly isVariant?: boolean;
-  /** Set if existing data depends on the value, so that no node may restart without it. */
-  readonly isPermanent?: boolean;
 }
 
 export interface RunContext {

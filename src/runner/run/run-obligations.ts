@@ -83,7 +83,7 @@ function describeMissingNode({ node, text, returnsEmpty }: MissingNode): Obligat
 
 /** A join has an error only if it failed while no other fault cut off or stopped nodes. */
 function checkJoins({ faults }: RunEvents): Obligation | undefined {
-  const failed = faults.find(({ counters, error }) => counters['joined'] === 0 && error);
+  const failed = faults.find(({ counters, error }) => error && counters['joined'] === 0);
   if (failed?.error === undefined) return undefined;
   return {
     name: 'the join of a new node',

@@ -38,21 +38,18 @@ export const wpaxos: Protocol<WPaxosState, Message, WPaxosRecord, never, WPaxosG
       default: 0,
       others: [1, 2, 3],
       isVariant: true,
-      isPermanent: true,
       about: 'number of zones, which nodes join in turn; by default, each node is a zone',
     },
     fz: {
       default: LARGEST_MINORITY,
       others: [0, 1],
       isVariant: true,
-      isPermanent: true,
       about: 'number of zone failures to tolerate; by default, the largest minority',
     },
     fn: {
       default: LARGEST_MINORITY,
       others: [0, 1],
       isVariant: true,
-      isPermanent: true,
       about: 'number of node failures to tolerate in each zone; by default, the largest minority',
     },
     handover: {
