@@ -82,6 +82,9 @@ const target: Target = {
   /* A knob makes rare code run often, such as snapshots. hermes appends its `args` to those of `program`. */
   // knobs: () => ({ checkpoints: [{ args: ['--wal_autocheckpoint=1'] }] }),
 
+  /* Most faults of a busy system then hit its leader. */
+  // leader: async (nodes) => nodes[0]?.name,
+
   /* A run also removes and adds nodes. It retries both methods, so they must succeed if nothing is left to do. */
   // members: {
   //   async join(node, signal) {

@@ -153,11 +153,12 @@ export interface Target<V = Value> {
   /**
    * Returns the settings that `hermes fuzz` and `hermes hunt` draw from the seed, for the version that the server reports.
    * A knob may change how often rare code runs, such as snapshots or elections, but never what the system promises.
+   * A plain run later restarts the nodes without the knobs, except for those that set `failoverMs`.
    */
   knobs?(version: string | undefined): Knobs;
   /**
-   * Operations that must not affect the data, such as a checkpoint, by name. `--nemesis steps` and `hermes hunt` call them
-   * under load and interrupt them with faults, but never on nodes that hermes did not start. Errors are only reported.
+   * Operations that must not affect the data, such as a checkpoint, by name. A plain run calls them in the background, and
+   * `--nemesis steps` and `hermes hunt` interrupt them with faults, but never on nodes that hermes did not start. Errors are only reported.
    */
   readonly maintenance?: Readonly<
     Record<string, (node: NodeInfo, signal: AbortSignal) => Promise<unknown>>
