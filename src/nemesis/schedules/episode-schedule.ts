@@ -63,7 +63,7 @@ const MAX_FAULTS_PER_EPISODE = 3;
 /** The duration of a fault in percent of a failover, so that the node returns before, during or after the election. */
 const PERCENTS = [40, 110] as const;
 /** A fragile system takes long to readmit a node that it has given up on, which its handovers have already tested. */
-const FRAGILE_PERCENTS = [10, 50] as const;
+const FRAGILE_PERCENTS = [10, 40] as const;
 /** The limits of the waits for the system to serve again and to get busy, in failovers. */
 const RECOVERY_FAILOVERS = 3;
 const BUSY_FAILOVERS = 0.5;

@@ -230,7 +230,7 @@ function drawHandovers(
   const source = random.split('moves');
   const hasMoves = sequences.length > 0;
   const requiredMoves = hasMoves ? drawRequiredMoves(source, sequences, options) : [];
-  const goal = hasMoves ? opening + requiredMoves.length : GOAL_HANDOVERS;
+  const goal = hasMoves ? opening + requiredMoves.length : countPlainHandovers(options);
   const coverage = rounds === undefined ? undefined : planCoverage(goal, fromNs, endNs, options);
   // Brief moves have no least duration, so more of them fit into the period.
   const leastStepNs = hasMoves ? Math.round(minNs / 2) : minNs;
@@ -335,6 +335,11 @@ function describeMove(
     ...(move.crashesShared && { maxNs: toNs(REELECTION_FAILOVERS) }),
     ...given({ floods: move.floods, completes: move.completes }),
   };
+}
+
+/** The episodes replace the last handover, which in a ring of five nodes repeats the first. */
+function countPlainHandovers({ episodes }: HandoverOptions): number {
+  return GOAL_HANDOVERS - Number(hasEpisodes(episodes));
 }
 
 /** A load of few operations can serve only a part of the handovers. */
