@@ -107,6 +107,11 @@ function listUntestedLeaders(
     : [];
 }
 
+/** Returns one record for each action. A paused node may send nothing that its isolation could drop, so the pause suffices. */
 function listActions(records: readonly FaultRecord[]): FaultRecord[] {
-  return records.filter(({ fault }) => fault.episode !== undefined && !fault.accompanies);
+  return records.flatMap((record, i) => {
+    if (record.fault.episode === undefined || record.fault.accompanies) return [];
+    const next = records[i + 1];
+    return next?.fault.accompanies && next.bitten ? { ...record, bitten: true } : record;
+  });
 }
