@@ -26,7 +26,7 @@ const PURE = [
   'src/base/**',
   'src/checkers/**',
   'src/nemesis/**',
-  'src/cluster/{roles,wire}/**',
+  'src/cluster/{exits,roles,wire}/**',
   'src/runner/{clients,obligations}/**',
   'src/search/trials/{classify-trial,explicit-plan,symptom}.ts',
   'src/search/hunt/{classify-run,draw-request,draw-round,hunt-tally,hunt-verdict}.ts',

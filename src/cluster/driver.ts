@@ -134,7 +134,7 @@ export type DriverEvent =
       readonly state: ProcessState;
       readonly pid?: number | undefined;
     }
-  | Extract<SystemEvent, { readonly type: 'exit' | 'note' | 'reaction' }>
+  | Extract<SystemEvent, { readonly type: 'exit' | 'excused-exit' | 'note' | 'reaction' }>
   /** A member's addresses have changed or, with `isReset`, its network has lost its packet faults. */
   | {
       readonly type: 'network';
@@ -146,9 +146,6 @@ export type DriverEvent =
   | { readonly type: 'lost'; readonly reason: string };
 
 export type Emit = (event: DriverEvent) => void;
-
-/** An unexpected exit of a member, with the last lines of its log. */
-export type Exit = Omit<Extract<SystemEvent, { readonly type: 'exit' }>, 'type'>;
 
 /** A member's `Program`, reduced to a single command line. */
 export interface Command extends Omit<

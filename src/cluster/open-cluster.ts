@@ -335,13 +335,7 @@ function rejectOnExit(system: ClusterSystem): Promise<never> {
   return new Promise((_, reject) => {
     system.onEvent((event) => {
       if (event.type === 'gone') reject(new Error([event.text, ...event.log].join('\n  ')));
-      if (event.type !== 'exit') return;
-      const status = event.signal === null ? `code ${event.code}` : event.signal;
-      const log = event.log.join('\n  ');
-      const text = `${event.node} exited before it was ready (${status})${log === '' ? '.' : ':'}`;
-      const foreground = event.code === 0 && 'Its command must stay in the foreground.';
-      const hint = [log, foreground].filter(Boolean).join('\n') || 'It printed nothing.';
-      reject(new EarlyExitError(event.node, status, text, hint));
+      if (event.type === 'exit') reject(new EarlyExitError(event));
     });
   });
 }

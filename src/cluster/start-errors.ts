@@ -1,6 +1,8 @@
 import { join } from 'node:path';
 import type { NodeName } from '../base/operation.ts';
 import { UserError } from '../base/user-error.ts';
+import { formatStatus } from './exits/classify-exit.ts';
+import type { Exit } from './exits/judge-exit.ts';
 import { lastLines } from './local/node-process.ts';
 
 const LOG_LINES = 200;
@@ -25,13 +27,15 @@ export class NotReadyError extends UserError {
 
 /** A node has exited before the cluster was up. */
 export class EarlyExitError extends UserError {
-  readonly node: NodeName;
-  /** The signal or the exit code, such as `SIGSEGV` or `code 1`. */
-  readonly status: string;
+  readonly exit: Exit;
 
-  constructor(node: NodeName, status: string, message: string, hint: string) {
-    super(message, hint);
-    this.node = node;
-    this.status = status;
+  constructor(exit: Exit) {
+    const log = exit.log.join('\n  ');
+    const foreground = exit.code === 0 && 'Its command must stay in the foreground.';
+    super(
+      `${exit.node} exited before it was ready (${formatStatus(exit)})${log === '' ? '.' : ':'}`,
+      [log, foreground].filter(Boolean).join('\n') || 'It printed nothing.',
+    );
+    this.exit = exit;
   }
 }

@@ -6,6 +6,7 @@ import type { NodeName, NodeStatus, Op, Outcome } from '../base/operation.ts';
 import type { DiskRequest, DiskResult } from '../nemesis/disk-requests.ts';
 import type { Fault, FaultReport, MessageTrigger } from '../nemesis/fault.ts';
 import type { FaultSupport } from '../nemesis/support.ts';
+import type { ExitEvent } from './exits/judge-exit.ts';
 import type { Peek } from './target.ts';
 import type { NodeInfo } from './target/node-info.ts';
 
@@ -108,24 +109,9 @@ export type Capabilities = FaultSupport;
 
 export type SystemEvent =
   | ({ readonly type: 'reaction' } & Reaction)
-  | {
-      readonly type: 'exit';
-      readonly node: NodeName;
-      readonly code: number | null;
-      readonly signal: string | null;
-      /** The name of the host that was lost, if that caused the exit. The node itself did not fail. */
-      readonly lost?: string;
-      /** If set, the node's command is still running, but its port has been closed for this long. */
-      readonly closedMs?: number;
-      readonly log: readonly string[];
-    }
+  | ExitEvent
   | { readonly type: 'status'; readonly node: NodeName; readonly status: NodeStatus }
-  | {
-      readonly type: 'note';
-      readonly text: string;
-      /** It is set if the note reports an exit that the node's restart policy covers. */
-      readonly restart?: { readonly node: NodeName; readonly code: number };
-    }
+  | { readonly type: 'note'; readonly text: string }
   | ({ readonly type: 'missing' } & MissingNode)
   /** The target's `connect` threw, or its `invoke` threw a programming error. */
   | {

@@ -5,11 +5,11 @@ import type { Verdict } from '../checkers/verdict.ts';
 import { writeAtomically } from '../history/write-atomically.ts';
 import type { BestEffort } from './run/best-effort.ts';
 import { checkRecording } from './run/check-recording.ts';
+import type { RunContext } from './run/run-facts.ts';
 import type { RunRecord } from './run/run-record.ts';
 import type { Recording } from './run/record-run.ts';
 import { findLongOutage } from './run/long-outage.ts';
-import { beyondPromise, damagedNodes } from './run/damaged-nodes.ts';
-import { excuseDistortedWaits } from './run/distorted-waits.ts';
+import { damagedNodes } from './run/damaged-nodes.ts';
 import { decideRunVerdict, mustServe } from './run/run-verdict.ts';
 import { compilePatterns } from '../checkers/analyze/log-patterns.ts';
 import { DEFAULT_PANIC_PATTERNS, type Panic } from './run/panics.ts';
@@ -18,14 +18,16 @@ import { readLogExcerpt } from './run/log-excerpt.ts';
 import { explainVerdict } from './run/start-hints.ts';
 import { findPanics, logTails, redactLogs } from './run/run-logs.ts';
 import { getShapeSpec } from '../nemesis/kinds.ts';
+import { distortsWaits } from '../nemesis/kinds/clock.ts';
 import { checkNodeLogs } from '../checkers/analyze/node-logs.ts';
 import { formatRepeatCommand } from './plan/plan-request.ts';
-import { addDamage, excuseExhaustion } from './run/payload-verdict.ts';
+import { findDamage, mayExhaustSpace } from './run/payload-verdict.ts';
 import { nameDiskSteps } from './run/name-disk-steps.ts';
 import { readSamples } from './run/read-samples.ts';
 import { makeResults, type Results } from './run/results.ts';
 import { hasHandovers } from '../nemesis/fault.ts';
 import { findModeTarget } from './plan/plan-context.ts';
+import { isFailedRecovery } from './run/unknown-reasons.ts';
 import { listUntestedFaults } from './run/untested-faults.ts';
 
 import type { ChartInput, FuzzResult, StartedRun } from './fuzz-types.ts';
@@ -44,7 +46,9 @@ export async function concludeRun(
   const panics = await attempts.try("reading the nodes' logs", () => collectPanics(run, runRecord));
   const tails = logTails(directory.nodes);
   // A server may print a long crash report after the line that names the cause.
-  const longTails = plan.workload.payloads ? logTails(directory.nodes, Infinity) : {};
+  const spaceReports = mayExhaustSpace(plan)
+    ? [...new Set(history.events.map(({ error }) => error)), logTails(directory.nodes, Infinity)]
+    : undefined;
   // Shrinking runs many stored plans, and needs only their verdicts.
   const explained = await attempts.try('searching for a schedule', async () =>
     options.plan === undefined
@@ -59,11 +63,8 @@ export async function concludeRun(
     checked.valid === false && explained !== undefined
       ? { ...checked, anomalies: checked.anomalies.with(0, explained) }
       : checked;
-  const decide = (logs: readonly Verdict[]): Verdict => {
-    const joined = addDamage(joinVerdicts([historyVerdict, ...logs]), plan, history);
-    const decided = decideVerdict(joined, recorded, panics ?? [], run);
-    return nameDiskSteps(excuseExhaustion(decided, plan, history, longTails), runRecord, history);
-  };
+  const decide = (logs: readonly Verdict[]): Verdict =>
+    decideVerdict(joinVerdicts([historyVerdict, ...logs]), recorded, { panics, spaceReports }, run);
   // Nodes may still write to their logs while they stop, so a verdict on the logs must wait for that.
   const early = (options.logPatterns ?? []).length === 0 ? decide([]) : undefined;
   if (early !== undefined) observer.onVerdict?.(early);
@@ -109,7 +110,7 @@ export async function concludeRun(
           )
         : `hermes replay ${directory.dir}`,
     left: stopResult?.left ?? [],
-    logs: isNotRecovered(verdict) ? tails : undefined,
+    logs: isFailedRecovery(verdict) ? tails : undefined,
     fixedLeader: findModeTarget(plan.mode?.name, context).fixedLeader,
     untested:
       verdict.valid === true ? listUntestedFaults(plan, runRecord.faults, context) : undefined,
@@ -133,11 +134,11 @@ export async function concludeRun(
   return { plan, results: finalResults, verdict, history, directory };
 }
 
-/** Combines the verdict of the checkers with what else happened in the run. */
+/** Combines the verdict of the checkers with what else happened in the run, and adds hints and evidence to its text. */
 function decideVerdict(
   checked: Verdict,
   { runRecord, history }: Recording,
-  panics: readonly Panic[],
+  fromLogs: Pick<RunContext, 'panics' | 'spaceReports'>,
   { plan, options, setup: { context, extensions, unmet } }: StartedRun,
 ): Verdict {
   const runVerdict = decideRunVerdict(checked, runRecord, {
@@ -145,7 +146,7 @@ function decideVerdict(
     owedFaults: plan.owedFaults,
     allowMissingFaults: options.allowMissingFaults || options.several === true,
     mustServe: mustServe(plan),
-    panics,
+    ...fromLogs,
     services: plan.services,
     outage: findLongOutage(plan, history.events, runRecord.faults),
     outlastMs: plan.outlastMs,
@@ -159,23 +160,17 @@ function decideVerdict(
     canFailOver:
       (plan.services?.groups.flat() ?? plan.nodes).length > 1 &&
       findModeTarget(plan.mode?.name, context).fixedLeader !== true,
+    // With --expect, the user names the guarantee, so it does not matter what the system promises.
+    trustsFiles: context.subject.target.detectsCorruption !== true && plan.expect === undefined,
+    distortsWaits: distortsWaits(context.subject.target),
+    damagedValue: plan.workload.payloads && findDamage(history),
   });
-  // With --expect, the user names the guarantee, so it does not matter what the system promises.
-  const promised =
-    context.subject.target.detectsCorruption === true || plan.expect !== undefined
-      ? runVerdict
-      : beyondPromise(runVerdict, runRecord);
   const amended = extensions.reduce(
     (inner, each) => each.amendVerdict?.(inner, history) ?? inner,
-    excuseDistortedWaits(promised, runRecord, context.subject.target),
+    runVerdict,
   );
-  return explainVerdict(suggestLeaderOnly(amended, plan, runRecord), plan, context);
-}
-
-const NOT_RECOVERED: ReadonlySet<string> = new Set(['not-recovered', 'not-served']);
-
-function isNotRecovered(verdict: Verdict): boolean {
-  return verdict.valid === 'unknown' && NOT_RECOVERED.has(verdict.reason);
+  const hinted = explainVerdict(suggestLeaderOnly(amended, plan, runRecord), plan, context);
+  return nameDiskSteps(hinted, runRecord, history);
 }
 
 async function collectPanics(

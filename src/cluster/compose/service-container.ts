@@ -7,8 +7,9 @@ import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import type { NodeName } from '../../base/operation.ts';
 import { redact } from '../../base/secrets.ts';
-import { Container, type ContainerContext, SIGNALS } from '../docker/container.ts';
+import { Container, type ContainerContext } from '../docker/container.ts';
 import type { Signal } from '../driver.ts';
+import { type Exit, judgeExit } from '../exits/judge-exit.ts';
 import type { ComposeConfig } from './compose-config.ts';
 import type { Service } from './project.ts';
 
@@ -70,28 +71,28 @@ export class ServiceContainer extends Container {
     return new Promise((resolve) => client.once('close', resolve));
   }
 
-  protected override onExit(code: number): void {
+  protected override onExit(exit: Exit): void {
     if (this.#completed) return;
-    const node = this.node;
+    const { node, code } = exit;
     const role = this.#role;
-    const note = (text: string): void => this.context.emit({ type: 'note', text });
-    const isFatal = SIGNALS[code] === 'SIGSEGV' || SIGNALS[code] === 'SIGABRT';
+    const restarts = this.#restartsAfter(code);
     // A workload may run in a service, and complete after a fault has restarted it.
     const mayComplete = role !== 'endpoint' && (!this.#wasKilled || this.#mayRunWorkload);
-    // Some systems exit by design when they lose a dependency, and rely on their restart policy.
-    if (this.#restartsAfter(code) && (!isFatal || role === 'spared')) {
-      const text = `${node} exited with status ${code} and was restarted, as its restart policy requires`;
-      this.context.emit({ type: 'note', text, restart: { node, code } });
+    this.#completed = code === 0 && mayComplete && !restarts;
+    const isExpected = role !== 'node' || (this.#mayRunWorkload && !this.#wasKilled);
+    if (this.#completed && isExpected) return;
+    const event = judgeExit(exit, {
+      restart: restarts && 'and was restarted, as its restart policy requires',
+      completion:
+        this.#completed && `for good, so faults have no effect; exclude it with --spare ${node}`,
+      spared: role === 'spared' && 'although it is spared',
+    });
+    this.context.emit(event);
+    if (restarts && event.type === 'excused-exit')
       this.#restartTimer = setTimeout(() => void this.start().catch(() => {}), RESTART_DELAY_MS);
-    } else if (code === 0 && mayComplete) {
-      this.#completed = true;
-      if (role === 'node' && (this.#wasKilled || !this.#mayRunWorkload))
-        note(`${node} completed, so faults on it have no effect; exclude it with --spare ${node}`);
-    } else if (role === 'spared') note(`the spared service ${node} exited with status ${code}`);
-    else super.onExit(code);
   }
 
-  #restartsAfter(code: number): boolean {
+  #restartsAfter(code: number | null): boolean {
     const { restart, deploy } = this.#service;
     const policy = deploy?.restart_policy?.condition ?? (deploy?.restart_policy ? 'any' : restart);
     if (policy?.startsWith('on-failure') === true) return code !== 0;

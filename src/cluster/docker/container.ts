@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import type { NodeName } from '../../base/operation.ts';
 import type { Emit, ProcessState, Signal } from '../driver.ts';
+import type { Exit } from '../exits/judge-exit.ts';
 import { lastLines } from '../local/node-process.ts';
 import { waitAtMost } from '../../base/timers.ts';
 import { sendCommand, setFrozen } from './container-commands.ts';
@@ -26,6 +27,11 @@ const COMMANDS = { kill: ['kill'], stop: ['stop', '-t', '1'], shutdown: ['stop']
 const LOG_TIMEOUT_MS = 2_000;
 /** How long the engine may take to report the exit of a container that it has stopped. */
 const EXIT_TIMEOUT_MS = 20_000;
+
+export function describeExit(node: NodeName, code: number, logFile: string): Exit {
+  const signal = SIGNALS[code] ?? null;
+  return { node, code: signal === null ? code : null, signal, log: lastLines(logFile) };
+}
 
 export abstract class Container {
   readonly node: NodeName;
@@ -103,16 +109,8 @@ export abstract class Container {
   }
 
   /** Reports an unexpected exit. */
-  protected onExit(code: number): void {
-    const signal = SIGNALS[code] ?? null;
-    const log = lastLines(this.logFile);
-    this.context.emit({
-      type: 'exit',
-      node: this.node,
-      code: signal === null ? code : null,
-      signal,
-      log,
-    });
+  protected onExit(exit: Exit): void {
+    this.context.emit({ type: 'exit', ...exit });
   }
 
   protected setState(state: ProcessState): void {
@@ -130,6 +128,6 @@ export abstract class Container {
       this.#onDie = (exitCode) => resolve([exitCode, this.#expected]);
     });
     await waitAtMost(LOG_TIMEOUT_MS, output);
-    if (!expected) this.onExit(code);
+    if (!expected) this.onExit(describeExit(this.node, code, this.logFile));
   }
 }

@@ -1,9 +1,9 @@
 /** Follows one member through the restarts and replacements of its pod, and pauses and kills it. */
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { SIGNALS } from '../docker/container.ts';
+import { describeExit, SIGNALS } from '../docker/container.ts';
 import type { DriverConfig, Emit, ProcessState, Signal } from '../driver.ts';
-import { lastLines } from '../local/node-process.ts';
+import { judgeExit } from '../exits/judge-exit.ts';
 import type { Agent } from './agent.ts';
 import type { KubernetesConfig } from './kubernetes-runtime.ts';
 import type { Member } from './members.ts';
@@ -184,12 +184,14 @@ export class PodMember {
     const node = this.spec.name;
     for (const reaction of listReactions(this.spec, before, this.pod as Pod, this.#causes))
       emit({ type: 'reaction', ...reaction });
-    const exit = findExit(this.#status);
-    const signal =
-      exit?.containerID !== findExit(previous)?.containerID && SIGNALS[exit?.exitCode ?? 0];
-    // Servers may exit by design and rely on the kubelet, but never through these signals.
-    if ((signal === 'SIGSEGV' || signal === 'SIGABRT') && !options.layout.spared.includes(node))
-      emit({ type: 'exit', node, code: null, signal, log: lastLines(this.#logFile) });
+    const { containerID, exitCode } = findExit(this.#status) ?? {};
+    if (exitCode === undefined || containerID === findExit(previous)?.containerID) return;
+    const event = judgeExit(describeExit(node, exitCode, this.#logFile), {
+      restart: 'and was restarted by the kubelet',
+      spared: options.layout.spared.includes(node) && 'although it is spared',
+    });
+    // The reactions already report an exit that a kill or a probe has caused.
+    if (event.type === 'exit' || !this.#causes.has(containerID)) emit(event);
   }
 
   #updateAddresses(hasLostRules = false): void {

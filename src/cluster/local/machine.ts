@@ -8,7 +8,8 @@ import { dirname, join } from 'node:path';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { Command, Driver, Emit, Exit, MemberSpec, Placement, Signal } from '../driver.ts';
+import type { Command, Driver, Emit, MemberSpec, Placement, Signal } from '../driver.ts';
+import type { Exit } from '../exits/judge-exit.ts';
 import { NETNS } from '../netns/addresses.ts';
 import {
   addNodes,

@@ -1,5 +1,4 @@
 /** Changes the membership of a real cluster through its target, and restarts the nodes that exit because of a change. */
-import { constants } from 'node:os';
 import { raceAbort } from '../../base/aborted.ts';
 import { describeError } from '../../base/client-error.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
@@ -14,7 +13,7 @@ import {
   LEAVE_TIMEOUT_MS,
 } from '../../nemesis/kinds/member-restoration.ts';
 import { fromPromise, type Work } from '../../nemesis/work.ts';
-import type { Exit } from '../driver.ts';
+import { type ExitEvent, judgeExit } from '../exits/judge-exit.ts';
 import { findNode } from '../find-node.ts';
 import type { SystemEvent } from '../system.ts';
 import type { MemberChanges, Target } from '../target.ts';
@@ -54,11 +53,6 @@ interface Absence {
 const RETRY_DELAY_MS = 100;
 /** A node that exits until the others have admitted it is started at most this often. */
 const RESTART_INTERVAL_MS = 300;
-/** A shell reports a signal as this code plus the signal's number. Higher codes are ordinary, such as that of `exit(-1)`. */
-const SIGNAL_CODE = 128;
-const MAX_SIGNAL = 64;
-/** A server may shut itself down by sending these signals to its own process. */
-const SHUTDOWN_SIGNALS = ['SIGTERM', 'SIGINT'] as const;
 
 /** `join` and `leave` are retried until they succeed. They yield false on timeout or when the cluster is stopping. */
 export class ClusterMembers implements Members {
@@ -77,24 +71,21 @@ export class ClusterMembers implements Members {
     return [...this.#absences.keys()];
   }
 
-  /** Returns whether a change of the membership explains an exit. It never explains a crash. */
-  explainsExit(exit: Exit): boolean {
-    const { node, code, signal } = exit;
-    if (this.#traits?.isBuiltIn !== false) return false;
+  /** Adds a change of the membership to the circumstances of an exit. The next join restarts a node that it excuses. */
+  reviewExit(exit: ExitEvent): ExitEvent {
+    const { node } = exit;
+    if (this.#traits?.isBuiltIn !== false) return exit;
     const absence = this.#absences.get(node);
     if (absence !== undefined) {
-      absence.hasCrashed = isCrash(exit);
+      const judged = judgeExit(exit, { membership: 'during a change of its membership' });
+      absence.hasCrashed = judged.type === 'exit';
       absence.needsStart = !absence.hasCrashed && (absence.isEmpty || !this.#traits.returnsEmpty);
-      if (absence.hasCrashed) return false;
-      const cause = code === null ? `on ${signal}` : `with code ${code}`;
-      const text = `${node} exited ${cause} after its removal was requested`;
-      if (code !== 0 && !absence.isEmpty) this.#context.emit({ type: 'note', text });
-      return true;
+      return judged;
     }
-    if (code !== 0 || !this.#returnedWithData.has(node)) return false;
+    if (exit.code !== 0 || !this.#returnedWithData.has(node)) return exit;
     this.#markAbsent(node);
     this.reportMissing(node, 'exited after it had rejoined');
-    return true;
+    return judgeExit(exit, { membership: 'after it had rejoined' });
   }
 
   describe(): Work<MemberTraits> {
@@ -305,15 +296,6 @@ export class ClusterMembers implements Members {
     const statuses = await fetchStatuses(this.#context);
     return statuses?.toSorted((a, b) => b.epoch - a.epoch)[0] ?? { epoch: 0, members: [] };
   }
-}
-
-/** The run finds the panics of most runtimes in the log, but some report a failed assertion only by an ordinary exit. */
-function isCrash({ code, signal, log, lost }: Exit): boolean {
-  if (lost !== undefined) return true;
-  const number = (code ?? 0) - SIGNAL_CODE;
-  if (code === null || (number > 0 && number <= MAX_SIGNAL))
-    return !SHUTDOWN_SIGNALS.some((name) => name === signal || constants.signals[name] === number);
-  return code !== 0 && log.some((line) => /assert(?:ion)?(?:\b|error)/i.test(line));
 }
 
 function measureLateEffectsMs({ hasOpenRequest, exitsUntilMs }: Absence): number {

@@ -17,6 +17,7 @@ import { nameOfSpec, restoreTarget } from '../target/restore-target.ts';
 import type { TargetSecret, TargetSpec } from '../target/target-spec.ts';
 import { createHandler, createObjectHandler, type Methods, Rpc } from '../control/rpc.ts';
 import type { Driver, DriverEvent } from '../driver.ts';
+import { type ExitEvent, judgeExit } from '../exits/judge-exit.ts';
 import { removeClusterDirectory } from '../state/data-directory.ts';
 import { FILES } from '../state/state-directory.ts';
 import { killGroups } from '../watchdog.ts';
@@ -82,11 +83,7 @@ export class Supervisor {
   handleEvent(event: DriverEvent): void {
     this.#cluster.handleEvent(event);
     if (this.#stopping.signal.aborted) return;
-    if (event.type === 'exit' && this.#programFaults.exited(event.node)) {
-      const text = `${event.node} exited because of a disk fault while it was too unresponsive to be healed`;
-      return this.#emit({ type: 'note', text });
-    }
-    if (event.type === 'exit' && this.#members.explainsExit(event)) return;
+    if (event.type === 'exit') return this.#emit(this.#reviewExit(event));
     if (event.type === 'lost') {
       process.stderr.write(`${event.reason}\n`);
       // The log is removed with the cluster's directory, so the run needs its own copy of the reason.
@@ -94,6 +91,12 @@ export class Supervisor {
       void this.stop().then(() => process.exit(1));
     } else if (event.type === 'network') void this.#changeNetwork(event);
     else if (event.type !== 'state') this.#emit(event);
+  }
+
+  #reviewExit(exit: ExitEvent): ExitEvent {
+    const isOverdue = this.#programFaults.exited(exit.node);
+    const judged = judgeExit(exit, { disk: isOverdue && 'before its disk fault could be healed' });
+    return judged.type === 'exit' ? this.#members.reviewExit(judged) : judged;
   }
 
   async #changeNetwork({

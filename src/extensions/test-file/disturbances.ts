@@ -1,5 +1,6 @@
 /** Remembers what has disturbed the services of an application, and decides whether that explains an exit. */
 import type { NodeName } from '../../base/operation.ts';
+import { type Exit, type ExitEvent, judgeExit } from '../../cluster/exits/judge-exit.ts';
 import type { Fault, FaultKind } from '../../nemesis/fault.ts';
 
 export interface Disturbance {
@@ -73,6 +74,14 @@ export class Disturbances {
       (each) => this.#affects(each, service) || outlastsLease(each),
     );
     return causes.findLast(({ isDelay }) => !isDelay) ?? causes.at(-1);
+  }
+
+  /** Adds the result of `explain` to the circumstances of an exit. */
+  judge(exit: Exit, cause: Disturbance | undefined): ExitEvent {
+    if (cause === undefined) return judgeExit(exit, {});
+    const text = `during ${cause.text}, and was restarted`;
+    const declared = this.mayExit.includes(exit.node) && text;
+    return judgeExit(exit, { declared, [cause.isDelay ? 'delay' : 'dependency']: text });
   }
 
   isTarget(service: NodeName): boolean {

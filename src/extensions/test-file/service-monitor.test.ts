@@ -1,11 +1,12 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { type ExitEvent, judgeExit } from '../../cluster/exits/judge-exit.ts';
 import type { SystemEvent } from '../../cluster/system.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import { Disturbances } from './disturbances.ts';
-import { type Exit, ServiceMonitor } from './service-monitor.ts';
+import { ServiceMonitor } from './service-monitor.ts';
 
 const LOG = ['Error: the lock was lost', '    at refresh (lock.js:1:1)', 'Node.js'];
-const EXIT: Exit = { type: 'exit', node: 'api', code: 1, signal: null, log: [] };
+const EXIT: ExitEvent = { type: 'exit', node: 'api', code: 1, signal: null, log: [] };
 
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
@@ -29,7 +30,7 @@ function monitorModel(mayExit: string[] = []) {
         done(report(fault.id));
       },
       undo(id, done) {
-        if (faults.get(id)?.kind === 'kill' && api.failedStarts-- > 0) monitor.takeExit(EXIT);
+        if (faults.get(id)?.kind === 'kill' && api.failedStarts-- > 0) monitor.reviewExit(EXIT);
         done(report(id));
       },
     },
@@ -67,7 +68,7 @@ test.each([
 ])('a restart is retried after a long fault (%d failed starts)', async (failedStarts, expected) => {
   const { api, crashes, monitor, injectForMinute } = monitorModel();
   api.failedStarts = failedStarts;
-  await injectForMinute({ kind: 'restart', nodes: ['db'] }, () => monitor.takeExit(EXIT));
+  await injectForMinute({ kind: 'restart', nodes: ['db'] }, () => monitor.reviewExit(EXIT));
   await vi.advanceTimersByTimeAsync(40_000);
   expect(crashes).toEqual(expected);
 });
@@ -83,25 +84,21 @@ test.each([true, false])('a restarted service must listen at the end (%s)', asyn
   expect(monitor.evidence).toMatchObject([{ isMet }]);
 });
 
-test.each<[Fault['kind'], number, string[], number]>([
-  ['pause', 1, [], 1],
-  ['partition', 1, [], 1],
-  ['pause', 0, [], 0],
-  ['pause', 1, ['api'], 0],
-  ['restart', 1, [], 0],
-])('an exit during a %s with code %i and mayExit %j', async (kind, code, mayExit, suspects) => {
+test.each<[Fault['kind'], string[], string]>([
+  ['pause', [], 'weak'],
+  ['partition', [], 'weak'],
+  ['pause', ['api'], 'note'],
+  ['restart', [], 'note'],
+])('an exit during a %s with mayExit %j', async (kind, mayExit, effect) => {
   const { crashes, monitor, injectForMinute } = monitorModel(mayExit);
-  await injectForMinute({ kind, nodes: ['db'] }, () =>
-    monitor.takeExit({ ...EXIT, code, log: LOG }),
-  );
-  expect([crashes, monitor.restarts, monitor.suspectExits.length]).toEqual([[], 1, suspects]);
-  for (const { problem } of monitor.suspectExits) expect(problem).toContain(`"${LOG[0]}"`);
+  let exit: ExitEvent = EXIT;
+  await injectForMinute({ kind, nodes: ['db'] }, () => (exit = monitor.reviewExit(EXIT)));
+  expect([crashes, monitor.restarts, exit]).toMatchObject([[], 1, { effect }]);
 });
 
 test('a restart policy does not excuse an exit during a delay', async () => {
   const { monitor, injectForMinute } = monitorModel();
-  await injectForMinute({ kind: 'pause', nodes: ['db'] }, () =>
-    monitor.takePolicyRestart('api', 1),
-  );
-  expect([monitor.restarts, monitor.suspectExits.length]).toEqual([0, 1]);
+  let exit = judgeExit(EXIT, { restart: 'and was restarted' });
+  await injectForMinute({ kind: 'pause', nodes: ['db'] }, () => (exit = monitor.reviewExit(exit)));
+  expect([monitor.restarts, exit]).toMatchObject([0, { effect: 'weak' }]);
 });

@@ -1,26 +1,18 @@
 /**
  * Keeps the services of an application running as a supervisor would, and notices those that are down for no reason.
  *
- * Many services exit by design when they lose a dependency, and are then restarted. An exit during a mere delay is more likely
- * an uncaught error, and makes a pass weak. A file watcher outlives its server, so a port that stays closed counts as an exit.
+ * Many services exit by design when they lose a dependency, and are then restarted. A file watcher outlives its server, so a port
+ * that stays closed counts as an exit.
  */
 import { getOrCreate } from '../../base/get-or-create.ts';
 import type { NodeName } from '../../base/operation.ts';
-import { redact } from '../../base/secrets.ts';
 import { waitUntil } from '../../base/timers.ts';
-import { truncate } from '../../base/truncate.ts';
+import { type Exit, type ExitEvent, judgeExit } from '../../cluster/exits/judge-exit.ts';
 import type { SystemEvent } from '../../cluster/system.ts';
 import type { Fault, FaultReport } from '../../nemesis/fault.ts';
 import type { Evidence, Obligation } from '../../runner/obligations/obligation.ts';
 import type { Injector } from '../../runner/run/run-extension.ts';
-import {
-  describeDisturbance,
-  type Disturbance,
-  type Disturbances,
-  EXIT_GRACE_MS,
-} from './disturbances.ts';
-
-export type Exit = Extract<SystemEvent, { type: 'exit' }>;
+import { describeDisturbance, type Disturbances, EXIT_GRACE_MS } from './disturbances.ts';
 
 export interface ServiceMonitorOptions {
   readonly injector: Injector;
@@ -44,7 +36,6 @@ const POLL_MS = 50;
 const RESTART_MS = 30_000;
 /** A worker shows no sign of readiness, so its restart has succeeded only if it keeps running for this long. */
 const WORKER_START_MS = 3000;
-const MAX_ERROR_LENGTH = 200;
 const RESTART_POLLING = { intervalMs: 500, maxIntervalMs: 2000 };
 
 export function oweUptime(service: NodeName): Obligation {
@@ -71,8 +62,6 @@ export class ServiceMonitor implements Injector {
   /** The latest exit of each service since its last restart. */
   readonly #exits = new Map<NodeName, Exit>();
   readonly #down = new Set<NodeName>();
-  readonly #notes = new Set<string>();
-  readonly #suspectExits = new Map<NodeName, Obligation>();
   #timer: NodeJS.Timeout | undefined;
   #lastRefusalMs = -Infinity;
   #isClosed = false;
@@ -87,11 +76,6 @@ export class ServiceMonitor implements Injector {
       name: oweUptime(service).name,
       isMet: !this.#down.has(service),
     }));
-  }
-
-  /** No evidence meets these obligations, so each makes a pass weak. */
-  get suspectExits(): Obligation[] {
-    return [...this.#suspectExits.values()];
   }
 
   start(): void {
@@ -125,23 +109,19 @@ export class ServiceMonitor implements Injector {
     });
   }
 
-  /** Returns whether a disturbance explains the exit, in which case the service is restarted. */
-  takeExit(exit: Exit): boolean {
+  /** Adds the disturbance to the circumstances of an exit, and restarts the service if only that excuses it. */
+  reviewExit(exit: ExitEvent): ExitEvent {
     const { node: service } = exit;
+    const { disturbances } = this.#options;
+    const cause = disturbances.explain(service);
+    if (exit.type === 'excused-exit') return disturbances.judge(exit, cause);
     this.#exits.set(service, exit);
-    if (this.#down.has(service)) return false;
+    if (this.#down.has(service)) return exit;
     this.#onExit.get(service)?.();
-    if (this.#restarting.has(service)) return true;
-    const cause = this.#options.disturbances.explain(service);
-    if (cause !== undefined) this.#scheduleRestart(exit, cause);
-    return cause !== undefined;
-  }
-
-  /** Takes an exit after which the service's own restart policy applies. */
-  takePolicyRestart(node: NodeName, code: number): void {
-    const { disturbances, readLog } = this.#options;
-    const cause = disturbances.explain(node);
-    if (cause !== undefined) this.#reviewExit({ node, code, log: readLog(node) }, cause);
+    if (this.#restarting.has(service)) return judgeExit(exit, { dependency: 'during its restart' });
+    const judged = disturbances.judge(exit, cause);
+    if (judged.type === 'excused-exit') this.#scheduleRestart(service);
+    return judged;
   }
 
   /** Resolves once the services that have exited run again. */
@@ -207,27 +187,7 @@ export class ServiceMonitor implements Injector {
     this.#faults.delete(id);
   }
 
-  #reviewExit({ node, code, log }: Pick<Exit, 'node' | 'code' | 'log'>, cause: Disturbance): void {
-    if (!cause.isDelay || code === 0 || this.#options.disturbances.mayExit.includes(node)) return;
-    const error = findError(log) ?? log.findLast((line) => line.trim() !== '');
-    const quote = error === undefined ? '' : `: "${truncate(redact(error), MAX_ERROR_LENGTH)}"`;
-    getOrCreate(this.#suspectExits, node, () => ({
-      name: `survival of ${node}`,
-      level: 'default',
-      reason: 'not-recovered',
-      problem: `${node} exited during ${cause.text}, which only delays requests${quote}`,
-      remedy: 'fix the error, or list the service in "mayExit" if it exits by design',
-    }));
-  }
-
-  #scheduleRestart(exit: Exit, cause: Disturbance): void {
-    const { node: service } = exit;
-    const error = findError(exit.log);
-    this.#reviewExit(exit, cause);
-    const text = `${service} exited during ${cause.text}, and was restarted`;
-    if (!this.#notes.has(text))
-      this.#options.emit({ type: 'note', text: `${text}${error ? ` (${redact(error)})` : ''}` });
-    this.#notes.add(text);
+  #scheduleRestart(service: NodeName): void {
     this.restarts += 1;
     this.#restarting.set(
       service,
@@ -281,17 +241,11 @@ export class ServiceMonitor implements Injector {
       return !(await isClosed()) || isExempt();
     };
     if (await waitUntil(isOver, { intervalMs: 4 * POLL_MS, timeoutMs, isCancelled })) return;
-    const log = readLog(service);
-    const exit: Exit = {
-      type: 'exit',
-      node: service,
-      code: null,
-      signal: null,
-      closedMs: timeoutMs,
-      log,
-    };
-    if (cause === undefined) this.#markDown(service, exit);
-    else this.#scheduleRestart(exit, cause);
+    const status = { code: null, signal: null, log: readLog(service) };
+    const exit = disturbances.judge({ node: service, ...status, closedMs: timeoutMs }, cause);
+    if (exit.type === 'exit') return this.#markDown(service, exit);
+    this.#options.emit(exit);
+    this.#scheduleRestart(service);
   }
 
   /** A custom fault may close any port by its own means, such as a request that drains a server. */
@@ -303,12 +257,8 @@ export class ServiceMonitor implements Injector {
   #markDown(service: NodeName, exit: Exit | undefined): void {
     const { isCancelled, emit } = this.#options;
     this.#down.add(service);
-    if (exit !== undefined && !isCancelled()) emit(exit);
+    if (exit !== undefined && !isCancelled()) emit({ ...exit, type: 'exit' });
   }
-}
-
-function findError(log: readonly string[]): string | undefined {
-  return log.findLast((line) => /error|exception|panic/i.test(line) && !/^\s|at:$/.test(line));
 }
 
 function reportOmission(id: number): FaultReport {

@@ -10,6 +10,7 @@ import type { Fault } from '../../nemesis/fault.ts';
 import { matchNodes } from '../../cluster/roles/scope.ts';
 import type { NodeInfo } from '../../cluster/target/node-info.ts';
 import type { System, SystemEvent } from '../../cluster/system.ts';
+import type { ExitEvent } from '../../cluster/exits/judge-exit.ts';
 import type { Target } from '../../cluster/target.ts';
 import { getSecret, getSpec, withSpec } from '../../cluster/target/target-spec.ts';
 import type { FailedPreflight } from '../../checkers/assertions/observations.ts';
@@ -46,7 +47,7 @@ import { LateUpdates } from './late-updates.ts';
 import { withWriters } from './persistence.ts';
 import { ALL_INSTANCES, EARLIER_RECOVERY, RECOVERY, RecoveryCheck } from './recovery.ts';
 import { RecoveryProbe } from './recovery-probe.ts';
-import { type Exit, oweUptime, ServiceMonitor } from './service-monitor.ts';
+import { oweUptime, ServiceMonitor } from './service-monitor.ts';
 import { listPorts } from './service-ports.ts';
 import { getSettleMs } from './settling.ts';
 
@@ -166,8 +167,6 @@ export class TestRun implements RunExtension {
     system.onEvent((event) => {
       if (this.#run === undefined && (event.type === 'exit' || event.type === 'gone'))
         this.#exits.push(event);
-      if (this.#run !== undefined && event.type === 'note' && event.restart !== undefined)
-        this.services.takePolicyRestart(event.restart.node, event.restart.code);
     });
     const actions = listUsedActions(test, plan);
     const preflight =
@@ -257,8 +256,8 @@ export class TestRun implements RunExtension {
     this.services.start();
   }
 
-  excusesExit(exit: Exit): boolean {
-    return this.services.takeExit(exit);
+  reviewExit(exit: ExitEvent): ExitEvent {
+    return this.services.reviewExit(exit);
   }
 
   onOperation(event: HistoryEvent, invocation?: HistoryEvent): void {
@@ -306,7 +305,6 @@ export class TestRun implements RunExtension {
       ALL_INSTANCES,
       ...this.clients.sharedSession.listObligations(),
       ...Array.from(listPorts(this.#options, this.clients).keys(), oweUptime),
-      ...(this.#run === undefined ? [] : this.services.suspectExits),
     ];
   }
 

@@ -13,10 +13,15 @@ import { makePlan } from '../plan/make-plan.ts';
 import type { FaultRecord } from '../run/fault-record.ts';
 import type { FaultResult } from '../run/results.ts';
 import { decideRunVerdict } from '../run/run-verdict.ts';
-import { findUnmet, qualifyVerdict } from './obligation.ts';
+import { findUnmet } from './obligation.ts';
+import { qualifyVerdict } from './qualify-verdict.case.ts';
 
 const VALID: Verdict = { valid: true, checker: 'zones', operations: 10, keys: 2 };
-const INVALID: Verdict = { ...VALID, valid: false, anomalies: [] };
+const INVALID: Verdict = {
+  ...VALID,
+  valid: false,
+  anomalies: [{ type: 'lost', why: 'Lost.', operations: [1] }],
+};
 const QUIET = { crashes: [], notRecovered: [], notServed: [], interrupted: false };
 const SERVICES = ['api1', 'worker', 'db'];
 const OWN = ['api1', 'api2', 'worker'];
@@ -90,7 +95,7 @@ test('the default faults that do not fit into the time limit are still owed', ()
 });
 
 test('only an unmet premise overrides a violation', () => {
-  expect(qualifyVerdict(INVALID, [RECOVERY, ...STEPS])).toBe(INVALID);
+  expect(qualifyVerdict(INVALID, [RECOVERY, ...STEPS])).toEqual(INVALID);
   for (const verdict of [VALID, INVALID])
     expect(qualifyVerdict(verdict, [{ ...RECOVERY, level: 'premise' }]).valid).toBe('unknown');
 });

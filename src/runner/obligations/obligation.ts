@@ -5,7 +5,7 @@
 import { capitalize } from '../../base/format.ts';
 import { given } from '../../base/given.ts';
 import type { Unknown, UnknownReason, Verdict } from '../../checkers/verdict.ts';
-import { explainWeakness } from '../../checkers/weak.ts';
+import type { Doubt } from './finding.ts';
 
 export interface Obligation {
   /** Evidence refers to the obligation by this name. */
@@ -51,34 +51,22 @@ export function selectDecisive(
   return unmet.filter(({ level }) => level === 'premise' || (valid && level === 'requested'));
 }
 
-export function qualifyVerdict(verdict: Verdict, unmet: readonly Obligation[]): Verdict {
-  const decisive = selectDecisive(verdict.valid, unmet);
-  const [first] = decisive;
-  if (first !== undefined) {
-    const { checker, operations, keys, checkMs, properties, onlyProperties, comparison } = verdict;
-    const { reason, detail } = first;
-    const consistency = verdict.valid === true ? verdict.consistency : undefined;
-    const optional = given({
-      checkMs,
-      consistency,
-      properties,
-      onlyProperties,
-      comparison,
-      detail,
-    });
-    const why = explainUnmet(decisive.filter((each) => each.reason === reason));
-    return { checker, operations, keys, ...optional, valid: 'unknown', reason, why };
-  }
-  if (verdict.valid !== true || unmet.length === 0) return verdict;
-  const reasons = groupByRemedy(unmet).map(([problems, remedy]) => `${problems} (${remedy})`);
-  if (verdict.weak === true) reasons.unshift(explainWeakness(verdict));
-  return { ...verdict, weak: true, weakReason: reasons.join('; ') };
-}
-
-export function explainUnmet(unmet: readonly Obligation[]): string {
-  return groupByRemedy(unmet)
+/** Explains the decisive obligations that share the reason of the first one. */
+export function explainUnmet(
+  valid: Verdict['valid'],
+  unmet: readonly Obligation[],
+): Doubt | undefined {
+  const decisive = selectDecisive(valid, unmet);
+  if (decisive[0] === undefined) return undefined;
+  const { reason, detail } = decisive[0];
+  const why = groupByRemedy(decisive.filter((each) => each.reason === reason))
     .map(([problems, remedy]) => `${problems}. ${capitalize(remedy)}.`)
     .join(' ');
+  return { reason, why, ...given({ detail }) };
+}
+
+export function listWeaknesses(unmet: readonly Obligation[]): string[] {
+  return groupByRemedy(unmet).map(([problems, remedy]) => `${problems} (${remedy})`);
 }
 
 function groupByRemedy(unmet: readonly Obligation[]): [problems: string, remedy: string][] {

@@ -1,10 +1,15 @@
 import { expect, test } from 'vitest';
 import type { Valid, Verdict } from '../../checkers/verdict.ts';
-import { type Obligation, findUnmet, qualifyVerdict } from './obligation.ts';
+import { type Obligation, findUnmet } from './obligation.ts';
+import { qualifyVerdict } from './qualify-verdict.case.ts';
 
 const COMMON = { checker: 'zones', operations: 10, keys: 2, checkMs: 3 };
 const VALID: Verdict = { ...COMMON, valid: true };
-const INVALID: Verdict = { ...COMMON, valid: false, anomalies: [] };
+const INVALID: Verdict = {
+  ...COMMON,
+  valid: false,
+  anomalies: [{ type: 'lost', why: 'Lost.', operations: [1] }],
+};
 const UNKNOWN: Verdict = { ...COMMON, valid: 'unknown', reason: 'budget', why: 'Too long.' };
 
 function owe(name: string, level: Obligation['level'], more: Partial<Obligation> = {}): Obligation {
@@ -44,7 +49,7 @@ test.each([
   };
   expect(grade(qualifyVerdict(VALID, unmet))).toBe(pass);
   expect(grade(qualifyVerdict(INVALID, unmet))).toBe(violation);
-  expect(qualifyVerdict(UNKNOWN, unmet)).toBe(UNKNOWN);
+  expect(qualifyVerdict(UNKNOWN, unmet)).toEqual(UNKNOWN);
 });
 
 test('an unknown verdict explains the obligations that share the first reason, and keeps the results of a pass', () => {
@@ -53,7 +58,7 @@ test('an unknown verdict explains the obligations that share the first reason, a
     owe('kill', 'requested', { detail: { missing: ['kill'] } }),
     owe('pause', 'requested'),
     owe('clock', 'requested', { remedy: 'install faketime' }),
-    owe('recovery', 'premise', { reason: 'not-recovered' }),
+    owe('recovery', 'premise', { reason: 'not-applicable' }),
   ];
   expect(qualifyVerdict({ ...VALID, consistency } as Verdict, unmet)).toEqual({
     ...COMMON,

@@ -2,19 +2,18 @@ import { deflateSync } from 'node:zlib';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Definite, type Op, type Outcome, type Value } from '../../base/operation.ts';
-import { checkHistory } from '../../checkers/check.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
 import type { Target } from '../../cluster/target.ts';
 import type { Client } from '../../cluster/target/client.ts';
 import type { NodeInfo } from '../../cluster/target/node-info.ts';
-import type { History } from '../../history/event.ts';
 import { recordInMemory } from '../../history/recorder.ts';
 import { buildHeader } from '../plan/history-header.ts';
 import type { Plan } from '../plan/plan.ts';
 import { loadWorkload } from '../setup/user-modules.ts';
 import { OVER_BUDGET, PayloadBudget } from './payload-budget.ts';
 import { MIXED_MEAN_BYTES, PayloadCodec } from './payload-codec.ts';
-import { addDamage, excuseExhaustion } from '../run/payload-verdict.ts';
+import type { RunFacts } from '../run/run-facts.ts';
+import { excuseExhaustion, findDamage, mayExhaustSpace } from '../run/payload-verdict.ts';
 import { withPayloads } from './with-payloads.ts';
 
 const SIZES = { bytes: 100 };
@@ -109,11 +108,10 @@ describe('a client with payloads', () => {
     const update: Op = { f: workload.needs[1] as string, key: 0, value: 1 };
     for (const op of [update, { f: 'read', key: 0, value: null }])
       recorder.complete(recorder.invoke(0, op, 'n1'), (await client.invoke(op, signal)) as Outcome);
-    expect(addDamage(checkHistory(recorder.history), PLAN, recorder.history)).toMatchObject({
-      valid: false,
-      anomalies: expect.arrayContaining([
-        { type: 'damaged-value', why: expect.stringContaining('byte 40 of 100'), operations: [2] },
-      ]),
+    expect(findDamage(recorder.history)).toEqual({
+      type: 'damaged-value',
+      why: expect.stringContaining('byte 40 of 100'),
+      operations: [2],
     });
   });
 });
@@ -200,31 +198,28 @@ describe('a budget', () => {
 describe('running out of space', () => {
   const fail = (operations: number[]): Verdict =>
     ({ valid: false, anomalies: [{ operations }] }) as unknown as Verdict;
-  const withError = (error: string): History => ({ events: [{ error }] }) as unknown as History;
-  const quota = withError('etcdserver: mvcc: database space exceeded');
-  const excused = { valid: 'unknown', reason: 'beyond-promise' };
+  const excuse = (verdict: Verdict, report: string) =>
+    excuseExhaustion({ verdict, spaceReports: [report] } as unknown as RunFacts)?.reason;
+  const quota = 'etcdserver: mvcc: database space exceeded';
 
   test('excuses a crash and a failed recovery', () => {
-    const logs = { n1: ['write: No space left on device'] };
     const outage = { valid: 'unknown', reason: 'not-recovered' } as Verdict;
-    expect(excuseExhaustion(fail([]), PLAN, withError('timeout'), logs)).toMatchObject(excused);
-    expect(excuseExhaustion(outage, PLAN, quota, {})).toMatchObject(excused);
+    expect(excuse(fail([]), 'write: No space left on device')).toBe('beyond-promise');
+    expect(excuse(outage, quota)).toBe('beyond-promise');
   });
 
   test.each([
-    ['WSREP: Will never receive state. Need to abort.', 'unknown'],
-    ['fork: Cannot allocate memory', 'unknown'],
-    ['java -XX:+ExitOnOutOfMemoryError', false],
-  ])('is decided for the log line "%s"', (line, valid) => {
-    expect(excuseExhaustion(fail([]), PLAN, withError('timeout'), { n1: [line] }).valid).toBe(
-      valid,
-    );
+    ['WSREP: Will never receive state. Need to abort.', 'beyond-promise'],
+    ['fork: Cannot allocate memory', 'beyond-promise'],
+    ['java -XX:+ExitOnOutOfMemoryError', undefined],
+  ])('is decided for the log line "%s"', (line, reason) => {
+    expect(excuse(fail([]), line)).toBe(reason);
   });
 
   test('does not excuse a wrong response, another crash or an injected fault', () => {
     const injected = { ...PLAN, faults: [{ kind: 'disk', shape: 'full' }] } as unknown as Plan;
-    expect(excuseExhaustion(fail([1]), PLAN, quota, {}).valid).toBe(false);
-    expect(excuseExhaustion(fail([]), PLAN, withError('timeout'), {}).valid).toBe(false);
-    expect(excuseExhaustion(fail([]), injected, quota, {}).valid).toBe(false);
+    expect(excuse(fail([1]), quota)).toBeUndefined();
+    expect(excuse(fail([]), 'timeout')).toBeUndefined();
+    expect([PLAN, injected].map(mayExhaustSpace)).toEqual([true, false]);
   });
 });

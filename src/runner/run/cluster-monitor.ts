@@ -1,17 +1,17 @@
 /** Follows the nodes of a run: their states, their crashes, and whatever else the system reports. */
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import { redact } from '../../base/secrets.ts';
+import { type ExcusedExit, type ExitEvent, judgeExit } from '../../cluster/exits/judge-exit.ts';
 import type { MissingNode, Reaction, System, SystemEvent } from '../../cluster/system.ts';
 import type { Recorder } from '../../history/recorder.ts';
 import { countReportedChanges, LeaderPoll } from './leader-changes.ts';
-import { LostHosts } from './lost-hosts.ts';
 import { NodeChanges, type TimedChange } from './node-changes.ts';
 import type { RunClock } from './run-clock.ts';
 import type {
-  Crash,
   InternalViolation,
   RunRecord,
   SupervisorExit,
+  TimedExit,
   TimedReaction,
 } from './run-record.ts';
 import type { RunNemesis } from './shared-nemesis.ts';
@@ -38,10 +38,8 @@ export class ClusterMonitor {
   readonly status = new Map<NodeName, NodeStatus | undefined>();
   /** The last status that each node actually reported. */
   readonly lastReported = new Map<NodeName, NodeStatus>();
-  readonly crashes: Crash[] = [];
-  /** The nodes that exited after their files were damaged. */
-  readonly stoppedByDamage: NodeName[] = [];
-  readonly lost = new LostHosts();
+  readonly crashes: TimedExit[] = [];
+  readonly excusedExits: TimedExit<ExcusedExit>[] = [];
   readonly leader: LeaderPoll;
   readonly #run: MonitoredRun;
   readonly #statusChanges = new NodeChanges();
@@ -58,8 +56,8 @@ export class ClusterMonitor {
 
   /** The nodes that crashed, whose host is unreachable, that exited after their files were damaged, or that did not rejoin. */
   get failedNodes(): NodeName[] {
-    const events = [...this.crashes, ...this.#missing];
-    return [...events.map(({ node }) => node), ...this.lost.nodes, ...this.stoppedByDamage];
+    const down = this.excusedExits.filter((exit) => exit.lost ?? exit.circumstances?.damage);
+    return [...this.crashes, ...this.#missing, ...down].map(({ node }) => node);
   }
 
   start(hasFaults: boolean): void {
@@ -67,22 +65,12 @@ export class ClusterMonitor {
     if (hasFaults && this.#run.nemesis.isFollower !== true) this.leader.start();
   }
 
-  stop(): Pick<
-    RunRecord,
-    | 'leaderChanges'
-    | 'crashes'
-    | 'lostHosts'
-    | 'missingNodes'
-    | 'changes'
-    | 'reactions'
-    | 'gone'
-    | 'broken'
-  > {
+  stop(): Pick<RunRecord, 'crashes' | 'changes'> & Partial<RunRecord> {
     this.leader.stop();
     return {
       leaderChanges: countReportedChanges(this.#changes) ?? this.leader.changes,
       crashes: this.crashes,
-      ...(this.lost.all.length > 0 && { lostHosts: this.lost.all }),
+      excusedExits: this.excusedExits,
       ...(this.#missing.length > 0 && { missingNodes: this.#missing }),
       changes: this.#changes,
       ...(this.#reactions.length > 0 && { reactions: this.#reactions }),
@@ -103,13 +91,8 @@ export class ClusterMonitor {
     if (event.type === 'gone') this.#supervisorExit = { ...event, timeNs };
     if (event.type === 'broken') this.#broken = { ...event, timeNs };
     if (event.type === 'gone' || event.type === 'broken') run.giveUp();
-    if (event.type !== 'exit' || this.lost.take(event, timeNs)) return;
-    if (run.nemesis.damaged(event.node)) return void this.stoppedByDamage.push(event.node);
-    if (run.nemesis.explains(event.node)) return;
-    // A node that crashes on every start is reported once.
-    if (!this.crashes.some(({ node }) => node === event.node))
-      this.crashes.push({ ...event, timeNs });
-    run.stopWork();
+    if (event.type === 'excused-exit') this.excusedExits.push({ ...event, timeNs });
+    if (event.type === 'exit') this.#recordExit(event, timeNs);
   }
 
   recordStatus(node: NodeName, status: NodeStatus | undefined): void {
@@ -124,6 +107,20 @@ export class ClusterMonitor {
     // Once all nodes report that the data is lost, no further operation can succeed.
     const isLost = (name: NodeName): boolean => this.status.get(name)?.state === 'lost';
     if (isLost(node) && run.system.nodes.every(isLost)) run.stopWork();
+  }
+
+  #recordExit(reported: ExitEvent, timeNs: number): void {
+    const { node, lost, log } = reported;
+    const { nemesis } = this.#run;
+    const exit = judgeExit(reported, {
+      host: lost && `because the host ${lost} became unreachable: ${log.at(-1)}`,
+      damage: nemesis.damaged(node) && 'after its files were damaged',
+      disk: nemesis.explains(node) && 'during a disk error',
+    });
+    if (exit.type === 'excused-exit') return void this.excusedExits.push({ ...exit, timeNs });
+    // A node that crashes on every start is reported once.
+    if (!this.crashes.some((crash) => crash.node === node)) this.crashes.push({ ...exit, timeNs });
+    this.#run.stopWork();
   }
 
   #recordReaction({ node, kind, text }: Reaction): void {

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Verdict } from '../../checkers/verdict.ts';
 import { beyondPromise, excuseDamagedNodes } from './damaged-nodes.ts';
+import type { RunFacts } from './run-facts.ts';
 import type { RunRecord } from './run-record.ts';
 
 const INVALID: Verdict = {
@@ -16,17 +17,19 @@ function record(bitten: boolean, rest: object = {}): RunRecord {
   return { faults, notRecovered: [], notServed: [], notes: [], ...rest } as unknown as RunRecord;
 }
 
+const excuse = (run: RunRecord) =>
+  beyondPromise({ ...run, verdict: INVALID, trustsFiles: true } as RunFacts);
+
 test('an anomaly after file damage is beyond the promise of the system', () => {
-  expect(beyondPromise(INVALID, record(true))).toMatchObject({
-    valid: 'unknown',
+  expect(excuse(record(true))).toMatchObject({
     reason: 'beyond-promise',
     why: expect.stringMatching(/files of n2 .*\(nonlinearizable\).*No order\.$/),
   });
 });
 
 test('an anomaly stays invalid if nothing had been damaged yet', () => {
-  expect(beyondPromise(INVALID, record(false))).toBe(INVALID);
-  expect(beyondPromise(INVALID, record(true, { violation: { timeNs: 4 } }))).toBe(INVALID);
+  expect(excuse(record(false))).toBeUndefined();
+  expect(excuse(record(true, { violation: { timeNs: 4 } }))).toBeUndefined();
 });
 
 test('only damaged nodes may stop serving', () => {
@@ -35,12 +38,12 @@ test('only damaged nodes may stop serving', () => {
     notServed: [{ node: 'n2' }, { node: 'n3' }],
     finalWrite: { node: 'n1', failures: { n2: 'timeout', n3: 'timeout' } },
   };
-  expect(excuseDamagedNodes(record(true, failures), [])).toMatchObject({
+  expect(excuseDamagedNodes(record(true, failures))).toMatchObject({
     notRecovered: [],
     notServed: [{ node: 'n3' }],
     finalWrite: { node: 'n1', failures: expect.not.objectContaining({ n2: 'timeout' }) },
     notes: [expect.stringMatching(/^n2 stopped serving/)],
   });
   const undamaged = record(false, failures);
-  expect(excuseDamagedNodes(undamaged, [])).toBe(undamaged);
+  expect(excuseDamagedNodes(undamaged)).toBe(undamaged);
 });

@@ -3,8 +3,9 @@
  * system that promises to detect corruption is also required to keep its responses correct.
  */
 import type { NodeName } from '../../base/operation.ts';
-import type { Verdict } from '../../checkers/verdict.ts';
+import type { Doubt } from '../obligations/finding.ts';
 import type { FaultRecord } from './fault-record.ts';
+import type { RunFacts } from './run-facts.ts';
 import type { RunRecord } from './run-record.ts';
 
 /** Returns the faults that damaged a file, in the order in which they were planned. */
@@ -17,15 +18,12 @@ export function damagedNodes(faults: readonly FaultRecord[]): NodeName[] {
 }
 
 /** Removes the failures of damaged nodes from a run's record, and notes them instead. */
-export function excuseDamagedNodes(run: RunRecord, exited: readonly NodeName[]): RunRecord {
+export function excuseDamagedNodes(run: RunRecord): RunRecord {
   const damaged = damagedNodes(run.faults);
-  const { notRecovered, notServed, finalWrite, notes } = run;
+  const { notRecovered, notServed, finalWrite, notes, excusedExits = [] } = run;
   const lagging = finalWrite?.node === null ? [] : Object.keys(finalWrite?.failures ?? {});
-  const failed = [
-    ...exited,
-    ...lagging,
-    ...[...notRecovered, ...notServed].map(({ node }) => node),
-  ];
+  const exits = excusedExits.filter(({ circumstances }) => circumstances?.damage);
+  const failed = [...exits, ...notRecovered, ...notServed].map(({ node }) => node).concat(lagging);
   const stopped = damaged.filter((node) => failed.includes(node));
   if (stopped.length === 0) return run;
   const isIntact = ({ node }: { node: NodeName }): boolean => !damaged.includes(node);
@@ -44,19 +42,19 @@ export function excuseDamagedNodes(run: RunRecord, exited: readonly NodeName[]):
   };
 }
 
-/** Turns anomalies that followed file damage into `unknown`, for a system that does not promise to detect it. */
-export function beyondPromise(
-  verdict: Verdict,
-  { faults, violation }: Pick<RunRecord, 'faults' | 'violation'>,
-): Verdict {
+/** Excuses the anomalies that followed file damage, for a system that does not promise to detect it. */
+export function beyondPromise({
+  verdict,
+  faults,
+  violation,
+  trustsFiles,
+}: RunFacts): Doubt | undefined {
   const [first] = damagingFaults(faults);
-  if (verdict.valid !== false || first === undefined) return verdict;
-  if (violation !== undefined && violation.timeNs < (first.startNs ?? 0)) return verdict;
-  const { anomalies, ...rest } = verdict;
+  if (verdict.valid !== false || first === undefined || !trustsFiles) return undefined;
+  if (violation !== undefined && violation.timeNs < (first.startNs ?? 0)) return undefined;
+  const { anomalies } = verdict;
   const types = [...new Set(anomalies.map(({ type }) => type))];
   return {
-    ...rest,
-    valid: 'unknown',
     reason: 'beyond-promise',
     why: `After files of ${damagedNodes(faults).join(' and ')} were damaged, the run showed anomalies (${types.join(', ')}). The system does not promise to detect corruption, so they are beyond its promise; hermes check on the run's history.jsonl shows the evidence. The first: ${anomalies[0]?.why}`,
     detail: { types },

@@ -160,7 +160,8 @@ export class FinalPhases {
     const { system, monitor } = this.#run;
     if (system.settled === undefined) return done();
     const leftMs = Math.max(1, Math.round((untilNs - system.nowNs()) / MS));
-    const limitMs = monitor.stoppedByDamage.length > 0 ? DEGRADED_SETTLE_MS : Infinity;
+    const isDegraded = monitor.excusedExits.some(({ circumstances }) => circumstances?.damage);
+    const limitMs = isDegraded ? DEGRADED_SETTLE_MS : Infinity;
     system.settled(Math.min(leftMs, limitMs), (why) => {
       if (why !== undefined) this.#run.note(`before the final reads: ${why}`);
       done();

@@ -8,6 +8,7 @@ import { countRaces } from '../clients/count-races.ts';
 import { type Fault, hasHandovers, nameKind } from '../../nemesis/fault.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { RunDirectory } from '../../history/store.ts';
+import { listLostHosts, type LostHost } from './excused-exits.ts';
 import type { RunRecord } from './run-record.ts';
 import type { StepCoverage } from '../../nemesis/step-coverage.ts';
 import { type FaultRecord, formatFaultRecord, measureFaultMs } from './fault-record.ts';
@@ -162,7 +163,7 @@ export interface Results
   readonly judgedLate: readonly string[];
   readonly notes: readonly string[];
   /** The hosts that became unreachable during the run, with their nodes. */
-  readonly lostHosts?: RunRecord['lostHosts'];
+  readonly lostHosts?: readonly LostHost[];
   /** What Kubernetes did during the run, such as restarting a container or replacing a pod. */
   readonly reactions?: RunRecord['reactions'];
   /** The last lines of each node's log, if the cluster did not recover. */
@@ -207,7 +208,8 @@ export interface ResultParts {
 
 export function makeResults(parts: ResultParts): Results {
   const { plan, verdict, runRecord, events, directory } = parts;
-  const lostNodes = runRecord.lostHosts?.flatMap(({ nodes }) => nodes) ?? [];
+  const lostHosts = listLostHosts(runRecord.excusedExits ?? []);
+  const lostNodes = lostHosts.flatMap(({ nodes }) => nodes);
   const isOnLiveHost = ({ node = '' }: { readonly node?: NodeName }): boolean =>
     !lostNodes.includes(node);
   const { tally, tour } = runRecord;
@@ -269,7 +271,7 @@ export function makeResults(parts: ResultParts): Results {
     seen: describeViolation(runRecord),
     judgedLate: runRecord.judgedLate,
     notes: runRecord.notes,
-    ...(runRecord.lostHosts !== undefined && { lostHosts: runRecord.lostHosts }),
+    ...(lostHosts.length > 0 && { lostHosts }),
     ...given({ logs: parts.logs, untested: parts.untested, reactions: runRecord.reactions }),
     left: parts.left,
     files: {

@@ -3,6 +3,7 @@ import type { Op } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import type { Session, System, SystemEvent } from '../../cluster/system.ts';
+import type { ExitEvent } from '../../cluster/exits/judge-exit.ts';
 import type { RuntimeOptions } from '../../cluster/runtime.ts';
 import type { Target } from '../../cluster/target.ts';
 import type { History, HistoryEvent } from '../../history/event.ts';
@@ -49,8 +50,8 @@ export interface RunExtension {
    */
   readonly disturbLoad?: (() => Promise<void>) | undefined;
   describeOpening?(): Progress['opening'];
-  /** Returns whether the extension has caused an exit, which is then no crash. */
-  excusesExit?(exit: Extract<SystemEvent, { type: 'exit' }>): boolean;
+  /** Adds the extension's own disturbances to the circumstances of an exit. */
+  reviewExit?(exit: ExitEvent): ExitEvent;
   /** Receives each event of the workload's clients. A completion is passed together with its invocation. */
   onOperation?(event: HistoryEvent, invocation?: HistoryEvent): void;
   /** Called when no further operation may start. It must be idempotent. */

@@ -10,7 +10,7 @@ import type { Plan } from '../plan/plan.ts';
 import { measureFaultMs } from './fault-record.ts';
 import { listUntried } from './coverage.ts';
 import { countHandovers } from './conditions/takeover.ts';
-import type { RunEvents } from './unknown-reasons.ts';
+import type { RunEvents } from './run-facts.ts';
 
 export interface Requirements {
   /** Whether the run may be valid even if a kind of fault never took effect (`--allow-missing-faults`). */

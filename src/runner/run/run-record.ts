@@ -5,12 +5,12 @@ import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import type { StepCoverage } from '../../nemesis/step-coverage.ts';
 import type { FailedRead } from '../clients/final-reads.ts';
 import type { MissingNode, Reaction, SystemEvent } from '../../cluster/system.ts';
+import type { ExcusedExit, Exit } from '../../cluster/exits/judge-exit.ts';
 import type { NotRecovered } from './await-serving.ts';
 import type { CoverageProgress } from './coverage.ts';
 import type { TourRecord } from './final-tour.ts';
 import type { FinalWrite } from './final-write.ts';
 import type { WrongResponse } from './initial-check.ts';
-import type { LostHost } from './lost-hosts.ts';
 import type { FaultRecord } from './fault-record.ts';
 import type { MaintenanceRecord } from './maintenance.ts';
 import type { TimedChange } from './node-changes.ts';
@@ -19,7 +19,7 @@ import type { UpdateCounts } from './count-updates.ts';
 import type { Evidence, Obligation } from '../obligations/obligation.ts';
 
 /** The unexpected exit of a replica, with its time. */
-export type Crash = Extract<SystemEvent, { type: 'exit' }> & { readonly timeNs: number };
+export type TimedExit<E extends Exit = Exit> = E & { readonly timeNs: number };
 
 /** The exit of the cluster's supervisor during the run, with its time. */
 export type SupervisorExit = Extract<SystemEvent, { type: 'gone' }> & { readonly timeNs: number };
@@ -100,9 +100,8 @@ export interface RunRecord {
   readonly finalWrite?: FinalWrite | undefined;
   /** The wrong response that the initial check of the client found, in which case the workload never started. */
   readonly wrongResponse?: WrongResponse | undefined;
-  readonly crashes: readonly Crash[];
-  /** The hosts that became unreachable, if any. */
-  readonly lostHosts?: readonly LostHost[];
+  readonly crashes: readonly TimedExit[];
+  readonly excusedExits?: readonly TimedExit<ExcusedExit>[];
   /** The nodes that did not rejoin after a membership change, if any. */
   readonly missingNodes?: readonly MissingNode[];
   readonly reactions?: readonly TimedReaction[];

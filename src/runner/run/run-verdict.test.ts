@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { getSignature, matchesSignature } from '../../checkers/signature.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
 import type { Fault, FaultKind } from '../../nemesis/fault.ts';
-import type { Crash, OnlineViolation } from './run-record.ts';
+import type { TimedExit, OnlineViolation } from './run-record.ts';
 import { decideRunVerdict } from './run-verdict.ts';
 import type { FaultRecord } from './fault-record.ts';
 
@@ -23,8 +23,7 @@ const UNKNOWN: Verdict = {
   keys: 2,
 };
 
-const CRASH: Crash = {
-  type: 'exit',
+const CRASH: TimedExit = {
   node: 'n2',
   code: 1,
   signal: null,
@@ -57,7 +56,7 @@ function record(kind: FaultKind, tookEffect: boolean, begun = true): FaultRecord
 describe('the verdict of a run', () => {
   test("keeps the history's verdict when nothing else went wrong", () => {
     expect(decideRunVerdict(VALID, quiet, strict)).toBe(VALID);
-    expect(decideRunVerdict(UNKNOWN, quiet, strict)).toBe(UNKNOWN);
+    expect(decideRunVerdict(UNKNOWN, quiet, strict)).toEqual(UNKNOWN);
     expect(decideRunVerdict(INVALID, quiet, strict)).toMatchObject({
       valid: false,
       anomalies: [{ key: 1 }],
@@ -149,7 +148,7 @@ describe('the verdict of a run', () => {
         ],
       },
     });
-    expect(decideRunVerdict(UNKNOWN, runRecord, strict)).toBe(UNKNOWN);
+    expect(decideRunVerdict(UNKNOWN, runRecord, strict)).toEqual(UNKNOWN);
     expect(decideRunVerdict(INVALID, runRecord, strict).valid).toBe(false);
   });
 
@@ -200,8 +199,8 @@ test('failed final reads explain why a checker that needs them is inconclusive',
   const run = { ...quiet, notServed: [{ node: 'n1', key: 0, error: 'timeout' }] };
   const inconclusive = { ...UNKNOWN, reason: 'not-applicable' } as Verdict;
   expect(decideRunVerdict(inconclusive, run, strict)).toMatchObject({ reason: 'not-served' });
-  expect(decideRunVerdict(inconclusive, quiet, strict)).toBe(inconclusive);
-  expect(decideRunVerdict(UNKNOWN, run, strict)).toBe(UNKNOWN);
+  expect(decideRunVerdict(inconclusive, quiet, strict)).toEqual(inconclusive);
+  expect(decideRunVerdict(UNKNOWN, run, strict)).toEqual(UNKNOWN);
 });
 
 test('a run whose faults missed the data is unknown, unless the user aimed them elsewhere', () => {
@@ -272,4 +271,19 @@ test('the signature of a crash omits paths, because each run has its own directo
   expect(verdict).toMatchObject({
     anomalies: [{ form: 'exited with code 1 @ a.NoFile: cannot read "PATH" for a read/write' }],
   });
+});
+
+test.each([
+  ['the crash of a node with a moved clock', VALID, CRASH.node, true, 'unknown'],
+  ['the crash of another node', VALID, 'n9', true, false],
+  ['a crash and a violation', INVALID, CRASH.node, true, false],
+  ['the crash of a program whose timers are not distorted', VALID, CRASH.node, false, false],
+])('the verdict on %s', (_, checked, node, distortsWaits, valid) => {
+  const faults = [
+    { fault: { kind: 'clock' }, nodes: [node], startNs: 1 },
+  ] as unknown as FaultRecord[];
+  const run = { ...quiet, crashes: [CRASH], faults };
+  expect(decideRunVerdict(checked, run, { allowMissingFaults: true, distortsWaits }).valid).toBe(
+    valid,
+  );
 });

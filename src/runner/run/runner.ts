@@ -28,7 +28,7 @@ import { FinalPhases } from './final-phases.ts';
 import { FinalTour } from './final-tour.ts';
 import { initialCheck, type WrongResponse } from './initial-check.ts';
 import { Load } from './load.ts';
-import { lostText } from './lost-hosts.ts';
+import { describeExits } from './excused-exits.ts';
 import type { FaultRecord } from './fault-record.ts';
 import { NemesisRun, type NemesisRunOptions } from './nemesis-run.ts';
 import type { RunClock } from './run-clock.ts';
@@ -389,9 +389,9 @@ export class Runner {
         ...this.#extensions.flatMap((each) => each.listObligations?.() ?? []),
       ],
       evidence: this.#extensions.flatMap((each) => each.listEvidence?.() ?? []),
-      notes: [...this.#notes, ...this.#monitor.lost.all.map(lostText)],
+      notes: [...this.#notes, ...describeExits(this.#monitor.excusedExits)],
     };
-    this.#ended.resolve(excuseDamagedNodes(record, this.#monitor.stoppedByDamage));
+    this.#ended.resolve(excuseDamagedNodes(record));
     system.finish();
   }
 
@@ -509,7 +509,8 @@ export class Runner {
 
   #onSystemEvent(event: SystemEvent): void {
     if (this.#phase === 'done') return;
-    if (event.type === 'exit' && this.#extensions.some((each) => each.excusesExit?.(event))) return;
+    if (event.type === 'exit' || event.type === 'excused-exit')
+      event = this.#extensions.find((each) => each.reviewExit)?.reviewExit?.(event) ?? event;
     if (event.type !== 'client-error') return this.#monitor.take(event);
     const { hook, error } = event;
     if (hook === 'connect') this.#onConnectError(error);

@@ -1,54 +1,40 @@
 /** Explains why a run without an anomaly has the verdict `unknown`. Each function returns one reason if it applies. */
 import { count, formatSeconds, joinList } from '../../base/format.ts';
+import { given } from '../../base/given.ts';
 import { isSilence } from '../../base/outcomes.ts';
-import type { Unknown } from '../../checkers/verdict.ts';
+import type { Verdict } from '../../checkers/verdict.ts';
+import { getEffect } from '../../cluster/exits/judge-exit.ts';
 import { reportsPortInUse } from '../../cluster/port-in-use.ts';
-import type { InternalViolation, Crash, RunRecord, SupervisorExit } from './run-record.ts';
+import type { Doubt } from '../obligations/finding.ts';
+import type { RunEvents, RunFacts } from './run-facts.ts';
+import type { TimedExit } from './run-record.ts';
 
-type UnknownReason = Pick<Unknown, 'reason' | 'why' | 'detail'>;
+export function isFailedRecovery(verdict: Verdict): boolean {
+  return verdict.valid === 'unknown' && ['not-recovered', 'not-served'].includes(verdict.reason);
+}
 
-/** The events of a run, other than its history, that affect the verdict. */
-export type RunEvents = Pick<
-  RunRecord,
-  | 'broken'
-  | 'crashes'
-  | 'gone'
-  | 'violation'
-  | 'updates'
-  | 'failedUpdates'
-  | 'leaderChanges'
-  | 'missingNodes'
-  | 'obligations'
-  | 'evidence'
-> &
-  ClientEvents &
-  RecoveryEvents &
-  FaultEvents;
-type ClientEvents = Pick<RunRecord, 'wrongResponse' | 'finalWrite'> & {
-  readonly tally?: Pick<
-    RunRecord['tally'],
-    'unanswered' | 'connectError' | 'invoked' | 'rejecting'
-  >;
-};
-export type RecoveryEvents = Pick<RunRecord, 'notRecovered' | 'notServed'>;
-type FaultEvents = Pick<RunRecord, 'faults' | 'interrupted'>;
+export function notChecked(run: RunFacts): Doubt | undefined {
+  if (run.checked.valid !== 'unknown') return undefined;
+  const { reason, why, detail } = run.checked;
+  // A checker that lacks the final reads cannot say why they failed.
+  const outage = reason === 'not-applicable' ? (notRecovered(run) ?? notServed(run)) : undefined;
+  return outage ?? { reason, why, ...given({ detail }) };
+}
 
-export function checkersDisagree({ violation }: RunEvents): UnknownReason {
+export function checkersDisagree({ violation }: RunEvents): Doubt | undefined {
+  if (violation === undefined) return undefined;
   return {
     reason: 'crashed-check',
-    why: `The online check found no valid order for the operation of event ${violation?.invoke.index}, but the final check found one. This is a bug in the checker.`,
+    why: `The online check found no valid order for the operation of event ${violation.invoke.index}, but the final check found one. This is a bug in the checker.`,
   };
 }
 
-/**
- * Returns whether a node crashed because another program took its port while it was down, which is not a bug in the
- * system.
- */
-export function lostItsPort({ log }: Crash): boolean {
-  return log.some(reportsPortInUse);
+/** Another program may take the port of a node while that is down, which is not a bug in the system. */
+export function lostItsPort(exit: TimedExit): boolean {
+  return exit.log.some(reportsPortInUse) && getEffect('port', exit) === 'unknown';
 }
 
-export function portTaken({ crashes }: RunEvents): UnknownReason | undefined {
+export function portTaken({ crashes }: RunEvents): Doubt | undefined {
   const node = crashes.find(lostItsPort)?.node;
   if (node === undefined) return undefined;
   return {
@@ -58,7 +44,7 @@ export function portTaken({ crashes }: RunEvents): UnknownReason | undefined {
   };
 }
 
-export function wrongResponse({ wrongResponse: wrong }: ClientEvents): UnknownReason | undefined {
+export function wrongResponse({ wrongResponse: wrong }: RunEvents): Doubt | undefined {
   if (wrong === undefined) return undefined;
   const { node, steps, expected, actual } = wrong;
   const before = steps.length > 1 ? `, after ${joinList(steps.slice(0, -1))}` : '';
@@ -69,7 +55,7 @@ export function wrongResponse({ wrongResponse: wrong }: ClientEvents): UnknownRe
   };
 }
 
-export function noResponse({ tally }: ClientEvents): UnknownReason | undefined {
+export function noResponse({ tally }: RunEvents): Doubt | undefined {
   if (tally?.invoked === 0 && tally.connectError !== undefined)
     return { reason: 'no-response', why: `No client could connect: ${tally.connectError}` };
   const neverSucceeded = tally?.unanswered ?? [];
@@ -85,7 +71,7 @@ export function noResponse({ tally }: ClientEvents): UnknownReason | undefined {
   };
 }
 
-export function notWritable({ finalWrite }: ClientEvents): UnknownReason | undefined {
+export function notWritable({ finalWrite }: RunEvents): Doubt | undefined {
   if (finalWrite?.node !== null) return undefined;
   return {
     reason: 'not-recovered',
@@ -94,7 +80,7 @@ export function notWritable({ finalWrite }: ClientEvents): UnknownReason | undef
   };
 }
 
-export function notReplicated({ finalWrite }: ClientEvents): UnknownReason | undefined {
+export function notReplicated({ finalWrite }: RunEvents): Doubt | undefined {
   const { node, failures = {} } = finalWrite ?? {};
   const lagging = Object.keys(failures);
   if (lagging.length === 0) return undefined;
@@ -112,15 +98,18 @@ function byNode(errors: Readonly<Record<string, string>>): string {
 }
 
 /** A livelock proves no violation: on real nodes, limited bandwidth and processor time may end it. */
-export function livelock({ text, timeNs }: InternalViolation): UnknownReason {
+export function livelock({ broken }: RunEvents): Doubt | undefined {
+  if (broken?.kind !== 'livelock') return undefined;
   return {
     reason: 'livelock',
-    why: `The simulation was stopped ${formatSeconds(timeNs)} into the run by a livelock or message storm. ${text}`,
+    why: `The simulation was stopped ${formatSeconds(broken.timeNs)} into the run by a livelock or message storm. ${broken.text}`,
   };
 }
 
 /** The supervisor exited, so later responses prove nothing and the replicas could not be compared. */
-export function supervisorExited({ text, log, timeNs, hint }: SupervisorExit): UnknownReason {
+export function supervisorExited({ gone }: RunEvents): Doubt | undefined {
+  if (gone === undefined) return undefined;
+  const { text, log, timeNs, hint } = gone;
   const advice =
     hint ??
     'Check whether it was killed or the machine ran out of memory, then run the seed again.';
@@ -133,7 +122,7 @@ export function supervisorExited({ text, log, timeNs, hint }: SupervisorExit): U
 }
 
 /** Returns the reason for an unknown verdict if the nodes report that all data is lost. */
-export function allLost({ notRecovered: nodes }: RecoveryEvents): UnknownReason | undefined {
+export function allLost({ notRecovered: nodes }: RunEvents): Doubt | undefined {
   const lostNodes = nodes.filter(({ state }) => state === 'lost').map(({ node }) => node);
   if (lostNodes.length === 0) return undefined;
   return {
@@ -143,7 +132,7 @@ export function allLost({ notRecovered: nodes }: RecoveryEvents): UnknownReason 
   };
 }
 
-export function notRecovered({ notRecovered: nodes }: RecoveryEvents): UnknownReason | undefined {
+export function notRecovered({ notRecovered: nodes }: RunEvents): Doubt | undefined {
   if (nodes.length === 0) return undefined;
   const states = nodes.map(({ node, state }) => `${node} (${state})`);
   return {
@@ -153,10 +142,7 @@ export function notRecovered({ notRecovered: nodes }: RecoveryEvents): UnknownRe
   };
 }
 
-export function notServed({
-  notServed: missing,
-  tally,
-}: RecoveryEvents & ClientEvents): UnknownReason | undefined {
+export function notServed({ notServed: missing, tally }: RunEvents): Doubt | undefined {
   const [first] = missing;
   if (first === undefined) return undefined;
   const detail = { missing: missing.map(({ node, key, error }) => [node, key, error]) };
@@ -176,7 +162,7 @@ export function notServed({
 }
 
 /** A rolling upgrade that failed or did not reach every node says nothing about the new build. */
-export function notUpgraded({ faults }: FaultEvents): UnknownReason | undefined {
+export function notUpgraded({ faults }: RunEvents): Doubt | undefined {
   const steps = faults.filter(({ fault }) => fault.kind === 'upgrade');
   const step = steps.find(({ bitten, error }) => !bitten || error !== undefined);
   if (step === undefined) return undefined;
@@ -188,12 +174,40 @@ export function notUpgraded({ faults }: FaultEvents): UnknownReason | undefined 
 }
 
 /** The final reads may succeed through a Service although a pod stays unready. */
-export function podsNotRecovered({ faults }: FaultEvents): UnknownReason | undefined {
+export function podsNotRecovered({ faults }: RunEvents): Doubt | undefined {
   const last = faults.find(({ unrecovered }) => unrecovered);
   if (last === undefined) return undefined;
   return {
     reason: 'not-recovered',
     why: `The faults stopped after a ${last.fault.kind} fault: ${last.error}. Repair the pods before the next run.`,
     detail: { nodes: last.nodes.map((node) => [node, 'unready']) },
+  };
+}
+
+/**
+ * hermes moves a process's clock but not the kernel's, so a timed wait may return at once or much too late. A watchdog
+ * that counts such waits may then abort the server, which a real clock error would not cause.
+ */
+export function clockMoved({
+  faults,
+  crashes,
+  verdict,
+  distortsWaits,
+}: RunFacts): Doubt | undefined {
+  if (verdict.valid !== false || !distortsWaits) return undefined;
+  const moved = faults.flatMap(({ fault, nodes, startNs }) =>
+    fault.kind === 'clock' && startNs !== undefined ? nodes : [],
+  );
+  const excused: readonly unknown[] = crashes
+    .filter((crash) => moved.includes(crash.node) && getEffect('clock', crash) === 'unknown')
+    .map(({ node }) => node);
+  const { anomalies } = verdict;
+  if (
+    !anomalies.every(({ type, detail }) => type === 'crash' && excused.includes(detail?.['node']))
+  )
+    return undefined;
+  return {
+    reason: 'beyond-promise',
+    why: `A process crashed after its clock was moved. That distorts timed waits, which may trigger a watchdog, so check its log before you report a bug. ${anomalies[0]?.why}`,
   };
 }

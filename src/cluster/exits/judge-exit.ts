@@ -1,0 +1,62 @@
+/** Decides what an unexpected exit means for the verdict. Other code only reports circumstances, and restarts processes. */
+import type { NodeName } from '../../base/operation.ts';
+import { classifyExit, type ExitStatus, SEVERITIES } from './classify-exit.ts';
+
+export type Effect = 'note' | 'weak' | 'unknown' | 'crash';
+
+/** Each row has the effects in the order of `SEVERITIES`. The first row that applies and is not `crash` decides. */
+export const EXIT_TABLE = {
+  host: ['note', 'note', 'note', 'note'],
+  declared: ['note', 'note', 'note', 'note'],
+  delay: ['note', 'weak', 'weak', 'weak'],
+  dependency: ['note', 'note', 'note', 'note'],
+  damage: ['note', 'note', 'note', 'note'],
+  disk: ['note', 'note', 'note', 'note'],
+  membership: ['note', 'note', 'crash', 'crash'],
+  restart: ['note', 'note', 'note', 'crash'],
+  completion: ['note', 'crash', 'crash', 'crash'],
+  spared: ['note', 'note', 'note', 'note'],
+  port: ['unknown', 'unknown', 'unknown', 'unknown'],
+  clock: ['unknown', 'unknown', 'unknown', 'unknown'],
+  knobs: ['weak', 'weak', 'weak', 'weak'],
+} as const satisfies Record<string, readonly Effect[]>;
+
+export type Circumstance = keyof typeof EXIT_TABLE;
+
+/** The circumstances that apply, each with the words that continue "n1 exited". */
+export type Circumstances = { readonly [C in Circumstance]?: string | false | undefined };
+
+/** An exit that hermes did not request, with the last lines of the log. */
+export interface Exit extends ExitStatus {
+  readonly node: NodeName;
+  readonly circumstances?: Circumstances;
+  /** The name of the host that was lost, if that caused the exit. The node itself did not fail. */
+  readonly lost?: string;
+  /** If set, the node's command is still running, but its port has been closed for this long. */
+  readonly closedMs?: number;
+}
+
+export interface ExcusedExit extends Exit {
+  readonly type: 'excused-exit';
+  /** The words of the circumstance that has decided. */
+  readonly excuse: string;
+  readonly effect: Effect;
+}
+
+export type ExitEvent = ExcusedExit | (Exit & { readonly type: 'exit' });
+
+export function getEffect(circumstance: Circumstance, exit: ExitStatus): Effect {
+  return EXIT_TABLE[circumstance][SEVERITIES.indexOf(classifyExit(exit))] as Effect;
+}
+
+/** Adds circumstances to an exit, and returns the event that reports it. */
+export function judgeExit(exit: Exit, added: Circumstances): ExitEvent {
+  const circumstances = { ...exit.circumstances, ...added };
+  for (const row of Object.keys(EXIT_TABLE) as Circumstance[]) {
+    const excuse = circumstances[row];
+    const effect = getEffect(row, exit);
+    if (excuse && effect !== 'crash')
+      return { ...exit, circumstances, type: 'excused-exit', excuse, effect };
+  }
+  return { ...exit, circumstances, type: 'exit' };
+}
