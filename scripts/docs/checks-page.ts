@@ -8,10 +8,11 @@ import { MODEL_NAMES, OPERATIONS, kindOfModel } from '../../src/checkers/models/
 import { PROPERTIES } from '../../src/checkers/properties/properties.ts';
 import type { Workload } from '../../src/runner/clients/workload.ts';
 import { WORKLOADS, loadWorkload } from '../../src/runner/setup/user-modules.ts';
+import { buildExitTable } from './exit-table.ts';
 import { buildFaultMatrix } from './fault-matrix.ts';
 
 /** The pages in `docs/reference/` that have such tables. */
-export const PAGES_WITH_TABLES = ['checkers.md', 'faults.md', 'workloads.md'];
+export const PAGES_WITH_TABLES = ['checkers.md', 'faults.md', 'runs.md', 'workloads.md'];
 
 const TABLE = /<!-- table: (\S+) -->\n[\s\S]*?<!-- \/table -->/g;
 
@@ -27,6 +28,7 @@ export function withTables(page: string, workloads: readonly Workload[]): string
     main: table(['Checker', 'Requirement'], MAIN_CHECKERS),
     models: table(['Model', 'Operations'], modelRows()),
     consistency: [listConsistencyModels()],
+    exits: table(...buildExitTable()),
     faults: table(...buildFaultMatrix()),
     properties: table(['Checker', 'Requirement', 'Required input'], propertyRows()),
     workloads: table(

@@ -82,6 +82,8 @@ const RUN = {
   'not removed': 'The resources or data that hermes could not remove. Remove them yourself.',
   'not tested':
     'The faults, settings and checks that the run did not include. The pass says nothing about them.',
+  exits:
+    'The exits of nodes that did not count as crashes, each with the circumstance that excused it.',
   notes: 'Remarks that do not affect the verdict.',
   online: 'The progress of the check that runs while the history is being recorded.',
   operations:

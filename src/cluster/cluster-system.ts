@@ -400,7 +400,8 @@ export class ClusterSystem implements System {
       if (this.#notes.has(event.text)) return;
       this.#notes.add(event.text);
     }
-    const masked = 'log' in event ? { ...event, log: event.log.map(redactLog) } : event;
+    let masked = 'log' in event ? { ...event, log: event.log.map(redactLog) } : event;
+    if ('output' in masked) masked = { ...masked, output: masked.output.map(redactLog) };
     for (const fn of this.#listeners) fn(masked);
   }
 }

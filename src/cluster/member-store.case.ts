@@ -14,6 +14,9 @@ export type Behaviour =
   /** The removed node exits with code 255, as after `exit(-1)`, or shuts itself down with SIGTERM. */
   | 'fails'
   | 'terminates'
+  /** The removed node ends with an uncaught programming error, or with another error that quotes a secret. */
+  | 'has-bug'
+  | 'throws'
   /** The target has fault hooks, as the built-in store does. */
   | 'has-hooks'
   /** The removed node exits at every later start, unless its directory is empty and it is told to join. */
@@ -60,6 +63,8 @@ function serve([name, host, port, primary, start]: readonly string[]): void {
     if (has('aborts')) process.kill(process.pid, 'SIGKILL');
     if (has('terminates')) process.kill(process.pid, 'SIGTERM');
     if (has('fails')) process.exit(-1);
+    if (has('has-bug')) throw new TypeError('members is not iterable');
+    if (has('throws')) throw new Error('removed with ' + ['correct', 'horse', 'battery'].join('-'));
     if (has('exits')) process.exit(0);
   };
   const handle = async (path: string, body: string): Promise<string> => {

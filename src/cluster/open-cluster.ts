@@ -29,6 +29,7 @@ import { getFramesSpec, getSecret, getSpec } from './target/target-spec.ts';
 import type { Command, Programs } from './driver.ts';
 import { clientNodes, findNode } from './find-node.ts';
 import { withoutClosedDisks } from './capabilities.ts';
+import { parseDeclaredExits } from './exits/declared-exits.ts';
 import { EarlyExitError, NotReadyError } from './start-errors.ts';
 import { setUp, SharedSetupError, tearDown, withDefaultTeardown } from './target-hooks.ts';
 import { type OnWait, untilReady, watchRetries } from './until-ready.ts';
@@ -85,6 +86,7 @@ export async function openCluster(
     dataFiles: target.dataFiles,
     hasUpgrade: options.upgrade !== undefined,
     hasFaultPoints: !isThirdParty(target),
+    mayExit: parseDeclaredExits(target.mayExit),
     frames: getFramesSpec(target),
     target: getSpec(target),
     secret: getSecret(target),

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import type { NodeName } from '../base/operation.ts';
 import { UserError } from '../base/user-error.ts';
-import { formatStatus } from './exits/classify-exit.ts';
+import { findExitError, formatStatus } from './exits/classify-exit.ts';
 import type { Exit } from './exits/judge-exit.ts';
 import { lastLines } from './local/node-process.ts';
 
@@ -30,7 +30,9 @@ export class EarlyExitError extends UserError {
   readonly exit: Exit;
 
   constructor(exit: Exit) {
-    const log = exit.log.join('\n  ');
+    const error = findExitError(exit);
+    const isDisplaced = error !== undefined && !exit.log.includes(error);
+    const log = [...(isDisplaced ? [error, '…'] : []), ...exit.log].join('\n  ');
     const foreground = exit.code === 0 && 'Its command must stay in the foreground.';
     super(
       `${exit.node} exited before it was ready (${formatStatus(exit)})${log === '' ? '.' : ':'}`,

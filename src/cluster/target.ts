@@ -74,6 +74,11 @@ export interface Target<V = Value> {
   readonly isolatesRuns?: boolean;
   /** Patterns of log lines that indicate a panic. They replace the default patterns for Go, Rust, the JVM and C. */
   readonly panicPatterns?: readonly RegExp[];
+  /**
+   * The exits that the system makes by design, as exit codes, or as patterns of the uncaught error or of one of the last five
+   * log lines. hermes restarts such a node, and adds a note.
+   */
+  readonly mayExit?: readonly (number | RegExp)[];
   connect(node: NodeInfo, signal: AbortSignal): Promise<Client<V>>;
   status?(node: NodeInfo, signal: AbortSignal): Promise<NodeStatus>;
   leader?(nodes: readonly NodeInfo[]): Promise<NodeName | undefined>;

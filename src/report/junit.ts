@@ -12,6 +12,8 @@ export interface TestSuite {
   readonly valid: Verdict['valid'];
   /** The reason for the verdict, which is reported if no test case shows it. */
   readonly why: string;
+  /** Whether `why` makes a pass weak. */
+  readonly isWeak?: boolean;
   readonly cases: readonly TestCase[];
 }
 
@@ -21,6 +23,8 @@ export interface TestCase {
   readonly durationMs: number;
   /** It is undefined if the test passed. */
   readonly outcome: TestOutcome | undefined;
+  /** It is set if the pass is weak. */
+  readonly weakReason?: string | undefined;
 }
 
 export interface TestOutcome {
@@ -37,6 +41,7 @@ export function toTestCase(run: RunOutcome, variant = ''): TestCase {
     name: variant === '' ? `seed ${run.seed}` : `seed ${run.seed}, ${variant}`,
     durationMs: run.durationMs,
     outcome: runOutcome(run),
+    weakReason: run.weakReason,
   };
 }
 
@@ -47,16 +52,18 @@ export function skipErrors(suite: TestSuite): TestSuite {
       ? each
       : { ...each, outcome: { ...each.outcome, element: 'skipped' } },
   );
-  return { ...suite, valid: true, cases };
+  return { ...suite, valid: true, isWeak: false, cases };
 }
 
 /** Adds a test case for a verdict that no single run explains, as when a shard is missing. */
-function listCases({ name, valid, why, cases }: TestSuite): readonly TestCase[] {
+function listCases({ name, valid, why, isWeak, cases }: TestSuite): readonly TestCase[] {
+  const verdict = { classname: name, name: 'verdict', durationMs: 0, outcome: undefined };
+  if (valid === true && isWeak) return [...cases, { ...verdict, weakReason: why }];
   const element = valid === false ? 'failure' : 'error';
   if (valid === true || cases.some(({ outcome }) => outcome?.element === element)) return cases;
   const type = valid === false ? 'invalid' : 'unknown';
   const outcome = { element, type, message: why, text: why } as const;
-  return [...cases, { classname: name, name: 'verdict', durationMs: 0, outcome }];
+  return [...cases, { ...verdict, outcome }];
 }
 
 /** Formats a JUnit document with one test suite. */
@@ -78,8 +85,14 @@ export function junitXml(suite: TestSuite): string {
   ].join('\n');
 }
 
-function testCase({ classname, name, durationMs, outcome }: TestCase): string[] {
+function testCase({ classname, name, durationMs, outcome, weakReason }: TestCase): string[] {
   const openingTag = `    <testcase classname="${escapeXml(classname)}" name="${escapeXml(name)}" time="${(durationMs / 1000).toFixed(3)}"`;
+  if (weakReason !== undefined)
+    return [
+      `${openingTag}>`,
+      `      <system-out>weak: ${escapeXml(weakReason)}</system-out>`,
+      '    </testcase>',
+    ];
   if (outcome === undefined) return [`${openingTag}/>`];
   const { element, type, message, text } = outcome;
   // JUnit's schema has no type attribute for a skipped test.

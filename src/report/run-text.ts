@@ -7,6 +7,7 @@ import { describeCoverage } from '../checkers/steps/trace-text.ts';
 import { formatEffect } from '../nemesis/effect-text.ts';
 import type { FuzzResult } from '../runner/fuzz-types.ts';
 import { describePlacement } from '../cluster/regions/regions.ts';
+import { formatExitGroup } from '../runner/run/excused-exits.ts';
 import type { Results } from '../runner/run/results.ts';
 import type { KindAvailability } from '../runner/run/availability.ts';
 import { listMaintenanceLines, listStepLines } from './disk-steps.ts';
@@ -90,6 +91,7 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
     ['leader', describeLeaderChanges(results)],
     ...labelRows('services', listServiceFaults(results)),
     ...labelRows('kubernetes', listReactions(results, verbose ? Infinity : MAX_REACTIONS)),
+    ...listExitRows(results),
     ...labelRows('effects', listEffects(results)),
     ...labelRows(
       'skipped',
@@ -294,6 +296,10 @@ export function describeLeaderChanges({ leaderChanges, faults }: Results): strin
 export function describeRaces({ races }: Pick<Results, 'races'>): string | undefined {
   if (races === undefined) return undefined;
   return `${count(races)} between compare-and-sets that expected the same current value`;
+}
+
+export function listExitRows({ excusedExits = [] }: Pick<Results, 'excusedExits'>): Line[] {
+  return labelRows('exits', excusedExits.map(formatExitGroup));
 }
 
 const MAX_REACTIONS = 6;

@@ -68,7 +68,7 @@ export function verdictText(input: VerdictTextInput): string {
 export function verdictLine(verdict: Verdict): string {
   switch (verdict.valid) {
     case true:
-      return `✔ ${validLabel(verdict)}   ${describeValid(verdict)}${verdict.weak === true ? ' (weak)' : ''}`;
+      return `✔ ${validLabel(verdict)}   ${describeValid(verdict)}`;
     case false: {
       const first = verdict.anomalies[0];
       const rest = verdict.anomalies.length - 1;
@@ -85,12 +85,16 @@ export function validLabel({ proved }: Pick<Valid, 'proved'>): string {
   return proved === false ? 'valid (no anomaly found, not proved)' : 'valid';
 }
 
-type ValidSummary = Pick<Valid, 'operations' | 'keys' | 'proved'> & {
+type ValidSummary = Pick<Valid, 'operations' | 'keys' | 'proved' | 'weak'> & {
   readonly [K in 'consistency' | 'properties' | 'onlyProperties']?: VerdictBase[K] | undefined;
 };
 
-/** Describes what a valid verdict establishes. */
+/** Describes what a valid verdict establishes, and says if the pass is weak. */
 export function describeValid(summary: ValidSummary): string {
+  return `${describeGuarantee(summary)}${summary.weak === true ? ' (weak)' : ''}`;
+}
+
+function describeGuarantee(summary: ValidSummary): string {
   const { operations, keys, consistency, properties = [], onlyProperties } = summary;
   if (consistency !== undefined)
     return describeValidTransactions(consistency, operations, keys, summary.proved);
@@ -104,7 +108,7 @@ function validLines(verdict: Valid): string[] {
   const lines: Line[] = [...modelLines(verdict.consistency), ...propertyLines(verdict.properties)];
   if (verdict.properties?.some(({ inSuite }) => inSuite)) lines.push(['caveat', SUITE_CAVEAT]);
   if (verdict.weak === true) lines.push(['weak', explainWeakness(verdict)]);
-  return [`✔ ${validLabel(verdict)}   ${describeValid(verdict)}`, ...lines.flatMap(labelled)];
+  return [verdictLine(verdict), ...lines.flatMap(labelled)];
 }
 
 function listInternals(verdict: Verdict): Line[] {

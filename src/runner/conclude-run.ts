@@ -11,12 +11,11 @@ import type { Recording } from './run/record-run.ts';
 import { findLongOutage } from './run/long-outage.ts';
 import { damagedNodes } from './run/damaged-nodes.ts';
 import { decideRunVerdict, mustServe } from './run/run-verdict.ts';
-import { compilePatterns } from '../checkers/analyze/log-patterns.ts';
-import { DEFAULT_PANIC_PATTERNS, type Panic } from './run/panics.ts';
+import type { Panic } from './run/panics.ts';
 import { suggestLeaderOnly } from './run/leader-only-hint.ts';
 import { readLogExcerpt } from './run/log-excerpt.ts';
 import { explainVerdict } from './run/start-hints.ts';
-import { findPanics, logTails, redactLogs } from './run/run-logs.ts';
+import { findPanics, logTails, redactLogs, selectPanicPatterns } from './run/run-logs.ts';
 import { getShapeSpec } from '../nemesis/kinds.ts';
 import { distortsWaits } from '../nemesis/kinds/clock.ts';
 import { checkNodeLogs } from '../checkers/analyze/node-logs.ts';
@@ -177,15 +176,13 @@ async function collectPanics(
   { plan, setup, directory }: StartedRun,
   { faults, crashes }: RunRecord,
 ): Promise<Panic[]> {
-  const patterns =
-    plan.panicPatterns === undefined
-      ? (setup.context.panicPatterns ?? DEFAULT_PANIC_PATTERNS)
-      : compilePatterns(plan.panicPatterns);
+  const patterns = selectPanicPatterns(plan, setup.context);
+  const declared = setup.context.subject.target.mayExit?.filter((each) => each instanceof RegExp);
   const diskErrors = faults
     .filter(({ fault, startNs }) => startNs !== undefined && getShapeSpec(fault)?.mayCrash === true)
     .flatMap(({ nodes }) => nodes);
   const crashed = crashes.map(({ node }) => node);
-  const panics = await findPanics(directory.nodes, patterns, diskErrors, crashed);
+  const panics = await findPanics(directory.nodes, patterns, diskErrors, crashed, declared);
   return panics.filter(({ node }) => !damagedNodes(faults).includes(node));
 }
 

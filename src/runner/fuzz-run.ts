@@ -14,6 +14,7 @@ import { warnOfBugFlags } from './plan/plan-bugs.ts';
 import { listWarnings } from './plan/plan-warnings.ts';
 import { warnOfSchedule } from './plan/schedule-warnings.ts';
 
+import { listWeaknesses } from './obligations/obligation.ts';
 import { concludeRun } from './conclude-run.ts';
 import { findKnobFallback } from './knob-fallback.ts';
 import { tryDefaults } from './try-defaults.ts';
@@ -44,9 +45,9 @@ export async function fuzzRun(
     if (!('defaultsProblem' in outcome)) return outcome;
     return startAgainWithKnobs(run, outcome.defaultsProblem);
   } catch (error) {
-    const fallback = findKnobFallback(error, run);
-    if (fallback === undefined) throw explainStartError(error, run.plan, setup.context);
-    return fuzzRun(fallback, seed, options, observer);
+    const fallback = await findKnobFallback(error, run);
+    if ('error' in fallback) throw explainStartError(fallback.error, run.plan, setup.context);
+    return fuzzRun(fallback.setup, seed, options, observer);
   }
 }
 
@@ -114,7 +115,7 @@ async function withSystem<T>(run: StartedRun, use: (opened: OpenRun) => Promise<
 
 function collectWarnings(
   plan: Plan,
-  { request, context }: TestSetup,
+  { request, context, unmet = [] }: TestSetup,
   options: FuzzRunOptions,
 ): string[] {
   const { warnings = [], subject } = context;
@@ -122,7 +123,7 @@ function collectWarnings(
     options.plan === undefined
       ? [...warnOfBugFlags(request, subject), ...warnOfSchedule(request, plan, context)]
       : [];
-  return [...warnings, ...listWarnings(plan, subject), ...ofFlags];
+  return [...warnings, ...listWeaknesses(unmet), ...listWarnings(plan, subject), ...ofFlags];
 }
 
 function writePlan(directory: RunDirectory, plan: Plan): Promise<void> {

@@ -11,7 +11,7 @@ const store = testDirectory();
 afterAll(() => state.remove());
 
 /** Runs a store whose server first evaluates `check`. */
-function fuzz(check: string) {
+function fuzz(check: string, output: readonly string[] = ['--json']) {
   const target = join(testDirectory(), 'target.mjs');
   writeFileSync(
     target,
@@ -26,7 +26,9 @@ function fuzz(check: string) {
       },
     };`,
   );
-  const flags = '--runtime process --workload register --time-limit 2 --seed 1 --json'.split(' ');
+  const flags = '--runtime process --workload register --time-limit 2 --seed 1'
+    .split(' ')
+    .concat(output);
   return start(['fuzz', '--target', target, '--store', store, '--allow-missing-faults', ...flags])
     .ended;
 }
@@ -48,4 +50,33 @@ test('a node that also exits with the defaults ends the run, and the knobs are n
   expect(code).toBe(254);
   expect(stdout).toContain('n1 exited before it was ready');
   expect(stdout).not.toContain('--no-knobs');
+}, 60_000);
+
+test.each([
+  ['a programming error', 'undefined.snapshots', 'TypeError: Cannot read'],
+  ['a fatal signal', "process.kill(process.pid, 'SIGSEGV')", '(SIGSEGV)'],
+  [
+    'a panic',
+    `{ console.error("thread 'main' panicked at a.rs:1:1:" + '\\n.'.repeat(30)); process.exit(101); }`,
+    "reports a panic: thread 'main' panicked",
+  ],
+])('%s during a start with knobs ends the run', { timeout: 60_000 }, async (_, crash, quote) => {
+  const { code, stdout } = await fuzz(`if (process.argv.includes('snapshots=1')) ${crash};`);
+  expect(code).toBe(254);
+  for (const text of [quote, 'snapshots=1', '--no-knobs']) expect(stdout).toContain(text);
+});
+
+test('an exit that does not recur keeps the knobs, and every output calls the pass weak', async () => {
+  const directory = testDirectory();
+  const marker = JSON.stringify(join(directory, 'exited'));
+  const junit = join(directory, 'junit.xml');
+  const { code, stdout } = await fuzz(
+    `if (!require('fs').existsSync(${marker})) { require('fs').writeFileSync(${marker}, ''); process.exit(1); }`,
+    ['--junit', junit],
+  );
+  expect(code).toBe(0);
+  expect(stdout).toMatch(/^✔ valid .* \(weak\)\n[^]*\n {2}settings +snapshots=1/);
+  expect(readFileSync(junit, 'utf8')).toMatch(
+    /<system-out>weak: .*n1 exited with code 1 .* but not during the next/,
+  );
 }, 60_000);

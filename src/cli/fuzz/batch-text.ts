@@ -44,8 +44,11 @@ export function summarizeBatch(batch: SimulatedBatch): string[] {
   const { seeds, totals, valid, interrupted, bitten: effective, toothless: ineffective } = batch;
   const faults = Object.entries(effective).map(([kind, times]) => `${kind} ${count(times)}`);
   const validSeeds = totals.seeds - totals.unknown - (valid === false ? 1 : 0);
+  const weakSeeds = seeds.filter(({ weakReason }) => weakReason !== undefined).length;
+  const isWeak = valid === true && ineffective.length > 0;
+  const weak = isWeak ? ' (weak)' : weakSeeds > 0 ? ` (${count(weakSeeds)} weak)` : '';
   return [
-    `${verdictSign(valid).sign} ${count(validSeeds)} of ${plural(totals.seeds, 'seed')} valid${interrupted ? ' (interrupted)' : ''}, ${plural(totals.operations, 'operation')}, ${plural(totals.messages, 'message')}, ${duration(totals.simulatedNs / 1e6)} simulated in ${duration(totals.wallMs)} on ${plural(totals.workers, 'core')}`,
+    `${verdictSign(valid).sign} ${count(validSeeds)} of ${plural(totals.seeds, 'seed')} valid${weak}${interrupted ? ' (interrupted)' : ''}, ${plural(totals.operations, 'operation')}, ${plural(totals.messages, 'message')}, ${duration(totals.simulatedNs / 1e6)} simulated in ${duration(totals.wallMs)} on ${plural(totals.workers, 'core')}`,
     `  faults       ${faults.join(', ') || 'none'}`,
     ...seeds
       .filter((seed) => seed.valid === 'unknown')

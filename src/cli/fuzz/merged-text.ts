@@ -55,7 +55,13 @@ export function mergedDocument(merged: MergedBatch): object {
 export function mergedSuite({ valid, results, missing, toothless }: MergedBatch): TestSuite {
   const why =
     missing.length > 0 ? `missing shards: ${missing.join(', ')}` : describeIneffective(toothless);
-  return { name: 'hermes fuzz', valid, why, cases: results.map((run) => toTestCase(run)) };
+  return {
+    name: 'hermes fuzz',
+    valid,
+    why,
+    isWeak: toothless.length > 0,
+    cases: results.map((run) => toTestCase(run)),
+  };
 }
 
 function problemLines({ also, missing, leftOut, shards }: MergedBatch): string[] {

@@ -66,6 +66,7 @@ function toSuite(variants: readonly Variant[], batches: readonly Batch[]): TestS
     name: 'hermes fuzz',
     valid: worst(variants.map((_, i) => batches[i] ?? { valid: 'unknown' })),
     why: ineffective.length > 0 ? describeIneffective(ineffective) : 'The runs were interrupted.',
+    isWeak: ineffective.length > 0,
     cases: batches.flatMap(({ results }, i) =>
       results.map((run) => toTestCase(run, variants[i]?.label)),
     ),

@@ -1,9 +1,10 @@
 /** Follows and controls the container of one member. It may also be started, paused or killed by hand. */
+import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { NodeName } from '../../base/operation.ts';
 import type { Emit, ProcessState, Signal } from '../driver.ts';
 import type { Exit } from '../exits/judge-exit.ts';
-import { lastLines } from '../local/node-process.ts';
+import { readExitLog } from '../local/node-process.ts';
 import { waitAtMost } from '../../base/timers.ts';
 import { sendCommand, setFrozen } from './container-commands.ts';
 import type { ContainerEvent } from './container-events.ts';
@@ -28,9 +29,9 @@ const LOG_TIMEOUT_MS = 2_000;
 /** How long the engine may take to report the exit of a container that it has stopped. */
 const EXIT_TIMEOUT_MS = 20_000;
 
-export function describeExit(node: NodeName, code: number, logFile: string): Exit {
+export function describeExit(node: NodeName, code: number, logFile: string, offset = 0): Exit {
   const signal = SIGNALS[code] ?? null;
-  return { node, code: signal === null ? code : null, signal, log: lastLines(logFile) };
+  return { node, code: signal === null ? code : null, signal, ...readExitLog(logFile, offset) };
 }
 
 export abstract class Container {
@@ -47,6 +48,8 @@ export abstract class Container {
   #gone: Promise<void> = Promise.resolve();
   #onDie: (code: number) => void = () => {};
   #exitedAt = '0';
+  /** The size of the log at the end of the previous incarnation. The event of a start may follow the first output. */
+  #logOffset: number | undefined;
   #expected = false;
   /** The number of signals and changes of state so far, and of the signals that are being sent. */
   #disturbances = 0;
@@ -128,6 +131,7 @@ export abstract class Container {
       this.#onDie = (exitCode) => resolve([exitCode, this.#expected]);
     });
     await waitAtMost(LOG_TIMEOUT_MS, output);
-    if (!expected) this.onExit(describeExit(this.node, code, this.logFile));
+    if (!expected) this.onExit(describeExit(this.node, code, this.logFile, this.#logOffset));
+    this.#logOffset = statSync(this.logFile, { throwIfNoEntry: false })?.size;
   }
 }

@@ -39,17 +39,17 @@ test('the effect of each exit in each circumstance', () => {
                zero       one        SIGTERM    SIGKILL    assert     Error      TypeError  panic      SIGSEGV
     host       note       note       note       note       note       note       note       note       note
     declared   note       note       note       note       note       note       note       note       note
-    delay      note       weak       weak       weak       weak       weak       weak       weak       weak
-    dependency note       note       note       note       note       note       note       note       note
-    damage     note       note       note       note       note       note       note       note       note
-    disk       note       note       note       note       note       note       note       note       note
-    membership note       note       note       crash      crash      note       note       note       crash
-    restart    note       note       note       note       note       note       note       note       crash
+    delay      note       weak       weak       weak       weak       weak       crash      crash      crash
+    dependency note       note       note       note       note       weak       crash      crash      crash
+    damage     note       note       note       note       note       weak       weak       note       note
+    disk       note       note       note       note       note       weak       weak       note       note
+    membership note       note       note       crash      crash      weak       crash      crash      crash
+    restart    note       note       note       note       note       weak       crash      crash      crash
     completion note       crash      crash      crash      crash      crash      crash      crash      crash
-    spared     note       note       note       note       note       note       note       note       note
-    port       unknown    unknown    unknown    unknown    unknown    unknown    unknown    unknown    unknown
-    clock      unknown    unknown    unknown    unknown    unknown    unknown    unknown    unknown    unknown
-    knobs      weak       weak       weak       weak       weak       weak       weak       weak       weak
+    spared     note       note       note       note       note       weak       weak       weak       weak
+    port       unknown    unknown    unknown    unknown    unknown    unknown    crash      unknown    unknown
+    clock      unknown    unknown    unknown    unknown    unknown    unknown    crash      unknown    unknown
+    knobs      weak       weak       weak       crash      crash      weak       crash      crash      crash
     "
   `);
 });

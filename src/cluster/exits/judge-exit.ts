@@ -6,19 +6,19 @@ export type Effect = 'note' | 'weak' | 'unknown' | 'crash';
 
 /** Each row has the effects in the order of `SEVERITIES`. The first row that applies and is not `crash` decides. */
 export const EXIT_TABLE = {
-  host: ['note', 'note', 'note', 'note'],
-  declared: ['note', 'note', 'note', 'note'],
-  delay: ['note', 'weak', 'weak', 'weak'],
-  dependency: ['note', 'note', 'note', 'note'],
-  damage: ['note', 'note', 'note', 'note'],
-  disk: ['note', 'note', 'note', 'note'],
-  membership: ['note', 'note', 'crash', 'crash'],
-  restart: ['note', 'note', 'note', 'crash'],
-  completion: ['note', 'crash', 'crash', 'crash'],
-  spared: ['note', 'note', 'note', 'note'],
-  port: ['unknown', 'unknown', 'unknown', 'unknown'],
-  clock: ['unknown', 'unknown', 'unknown', 'unknown'],
-  knobs: ['weak', 'weak', 'weak', 'weak'],
+  host: ['note', 'note', 'note', 'note', 'note', 'note'],
+  declared: ['note', 'note', 'note', 'note', 'note', 'note'],
+  delay: ['note', 'weak', 'weak', 'weak', 'crash', 'crash'],
+  dependency: ['note', 'note', 'note', 'weak', 'crash', 'crash'],
+  damage: ['note', 'note', 'note', 'weak', 'weak', 'note'],
+  disk: ['note', 'note', 'note', 'weak', 'weak', 'note'],
+  membership: ['note', 'note', 'crash', 'weak', 'crash', 'crash'],
+  restart: ['note', 'note', 'note', 'weak', 'crash', 'crash'],
+  completion: ['note', 'crash', 'crash', 'crash', 'crash', 'crash'],
+  spared: ['note', 'note', 'note', 'weak', 'weak', 'weak'],
+  port: ['unknown', 'unknown', 'unknown', 'unknown', 'crash', 'unknown'],
+  clock: ['unknown', 'unknown', 'unknown', 'unknown', 'crash', 'unknown'],
+  knobs: ['weak', 'weak', 'crash', 'weak', 'crash', 'crash'],
 } as const satisfies Record<string, readonly Effect[]>;
 
 export type Circumstance = keyof typeof EXIT_TABLE;

@@ -35,6 +35,7 @@ const DAEMON_GRACE_MS = 3_000;
 /** The limit matters only if a process that hermes may not signal keeps starting others. */
 const MAX_SIGNAL_ROUNDS = 10;
 const TAIL_LINES = 20;
+const OUTPUT_LINES = 200;
 const TAIL_BYTES = 16_384;
 /** This holds the trace of a stack overflow in the JVM, which has 1,024 frames. */
 const SCANNED_BYTES = 262_144;
@@ -56,6 +57,8 @@ export class NodeProcess {
   /** The killed processes that a restart must wait for. */
   readonly #killed = new Set<number>();
   #daemonsStopped: Promise<void> = Promise.resolve();
+  /** The size of the log when the most recent process started. */
+  #logOffset = 0;
   #paused = false;
   #expected = false;
   #stoppingGroup: number | undefined;
@@ -90,6 +93,7 @@ export class NodeProcess {
     const { argv: line, options, account } = prepareSpawn(argv, { ...program, env, directory });
     mkdirSync(dirname(this.logFile), { recursive: true });
     const log = openSync(this.logFile, 'a');
+    this.#logOffset = fstatSync(log).size;
     // A program that logs to /dev/stderr reopens the file, which only its owner may do.
     if (account !== undefined) fchownSync(log, account.uid >>> 0, account.gid >>> 0);
     this.#releaseMarks = guardMarks(listMarks(this.#marker));
@@ -225,7 +229,12 @@ export class NodeProcess {
     if (pid !== undefined && pid !== this.#stoppingGroup) this.#killRest(pid);
     resolve();
     if (!this.#expected)
-      this.#onExit({ node: this.node, code, signal, log: lastLines(this.logFile) });
+      this.#onExit({
+        node: this.node,
+        code,
+        signal,
+        ...readExitLog(this.logFile, this.#logOffset),
+      });
   }
 
   /** The children of an exited node must not outlive it. */
@@ -318,13 +327,18 @@ export function sendSignal(pid: number, signal: NodeJS.Signals | 0): boolean {
   }
 }
 
+/** `offset` is the size that the log had when the process started. */
+export function readExitLog(file: string, offset = 0): Pick<Exit, 'log' | 'output'> {
+  return { log: lastLines(file), output: lastLines(file, OUTPUT_LINES, offset) };
+}
+
 /** Returns the last lines of a log without reading the whole file. Stack traces are shortened, so that their errors remain. */
-export function lastLines(file: string, count = TAIL_LINES): string[] {
+export function lastLines(file: string, count = TAIL_LINES, offset = 0): string[] {
   let log: number | undefined;
   try {
     log = openSync(file, 'r');
     const { size } = fstatSync(log);
-    const bytes = Buffer.alloc(Math.min(size, SCANNED_BYTES));
+    const bytes = Buffer.alloc(Math.min(size - offset, SCANNED_BYTES));
     readSync(log, bytes, 0, bytes.length, size - bytes.length);
     const text = bytes.toString('utf8').replaceAll(STACK_TRACE, '$1');
     return text.slice(-TAIL_BYTES).trimEnd().split('\n').slice(-count);

@@ -8,6 +8,7 @@ import type { RuntimeOptions } from '../runtime.ts';
 import type { TargetSecret, TargetSpec } from '../target/target-spec.ts';
 import type { Layout } from '../roles/layout.ts';
 import type { Command, DriverConfig, Placement, ProcessState, Programs } from '../driver.ts';
+import type { DeclaredExit } from '../exits/declared-exits.ts';
 
 /**
  * The configuration that a supervisor reads from the first line of its stdin. When stdin closes, the supervisor cleans
@@ -33,6 +34,7 @@ export interface SupervisorConfig
   /** The target's `dataFiles`, and whether it has `faults`. The supervisor cannot reload every target. */
   readonly dataFiles?: readonly string[] | undefined;
   readonly hasFaultPoints: boolean;
+  readonly mayExit?: readonly DeclaredExit[];
   /** The factor of `--time-scale`. Earlier versions report it only in the options of the built-in store. */
   readonly timeScale?: number | undefined;
   /** Describes how the supervisor and later commands can reload the target. */

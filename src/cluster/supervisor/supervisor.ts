@@ -5,6 +5,8 @@
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
 import { given } from '../../base/given.ts';
+import type { NodeName } from '../../base/operation.ts';
+import { sleep, waitUntil } from '../../base/timers.ts';
 import { UserError } from '../../base/user-error.ts';
 import { FaultEngine } from '../../nemesis/engine.ts';
 import type { FaultSite } from '../../nemesis/fault-site.ts';
@@ -17,6 +19,7 @@ import { nameOfSpec, restoreTarget } from '../target/restore-target.ts';
 import type { TargetSecret, TargetSpec } from '../target/target-spec.ts';
 import { createHandler, createObjectHandler, type Methods, Rpc } from '../control/rpc.ts';
 import type { Driver, DriverEvent } from '../driver.ts';
+import { isDeclared } from '../exits/declared-exits.ts';
 import { type ExitEvent, judgeExit } from '../exits/judge-exit.ts';
 import { removeClusterDirectory } from '../state/data-directory.ts';
 import { FILES } from '../state/state-directory.ts';
@@ -29,6 +32,8 @@ import { serveProgram } from './serve-program.ts';
 import { ProgramFaults } from './program-faults.ts';
 import type { ClusterDescription, ControlCalls, SupervisorConfig } from './supervisor-config.ts';
 
+const RESTART_DELAY_MS = 500;
+
 export class Supervisor {
   /** Whether the cluster outlives the process that started it. */
   kept = false;
@@ -40,6 +45,7 @@ export class Supervisor {
   readonly #programFaults: ProgramFaults;
   readonly #members: ClusterMembers;
   readonly #site: FaultSite;
+  readonly #engine: FaultEngine;
   readonly #faults: ActiveFaults;
   #spec: TargetSpec;
   #programs = 0;
@@ -77,13 +83,15 @@ export class Supervisor {
     this.#cluster = cluster;
     this.#programFaults = programs;
     this.#members = members;
+    this.#engine = engine;
     this.#faults = new ActiveFaults(engine, FILES.faults(config.dir), signal);
   }
 
   handleEvent(event: DriverEvent): void {
     this.#cluster.handleEvent(event);
     if (this.#stopping.signal.aborted) return;
-    if (event.type === 'exit') return this.#emit(this.#reviewExit(event));
+    if (event.type === 'exit' || event.type === 'excused-exit')
+      return this.#emit(this.#reviewExit(event));
     if (event.type === 'lost') {
       process.stderr.write(`${event.reason}\n`);
       // The log is removed with the cluster's directory, so the run needs its own copy of the reason.
@@ -93,10 +101,29 @@ export class Supervisor {
     else if (event.type !== 'state') this.#emit(event);
   }
 
+  /** Adds the circumstances that only the supervisor knows. */
   #reviewExit(exit: ExitEvent): ExitEvent {
-    const isOverdue = this.#programFaults.exited(exit.node);
-    const judged = judgeExit(exit, { disk: isOverdue && 'before its disk fault could be healed' });
-    return judged.type === 'exit' ? this.#members.reviewExit(judged) : judged;
+    const { node } = exit;
+    // A node that exits before the cluster is up has failed to start, whatever the target declares.
+    const isDesigned = this.#startupMs !== undefined && isDeclared(exit, this.#config.mayExit);
+    const declared = isDesigned && 'as its target declares';
+    if (exit.type === 'excused-exit') return judgeExit(exit, { declared });
+    const isOverdue = this.#programFaults.exited(node);
+    const disk = isOverdue && 'before its disk fault could be healed';
+    const judged = judgeExit(exit, { declared, disk });
+    if (isOverdue && judged.type === 'excused-exit') return judged;
+    const reviewed = this.#members.reviewExit(judged);
+    if (isDesigned && !reviewed.circumstances?.membership) this.#restart(node).catch(() => {});
+    return reviewed;
+  }
+
+  /** Restarts a node as a process manager would, once no fault keeps it down. */
+  async #restart(node: NodeName): Promise<void> {
+    const { signal } = this.#stopping;
+    await sleep(RESTART_DELAY_MS);
+    const isFree = (): boolean => !this.#engine.keepsDown(node);
+    await waitUntil(isFree, { intervalMs: RESTART_DELAY_MS, signal });
+    if (!signal.aborted) await this.#cluster.restart(node);
   }
 
   async #changeNetwork({

@@ -1,6 +1,11 @@
 /** Remembers what has disturbed the services of an application, and decides whether that explains an exit. */
 import type { NodeName } from '../../base/operation.ts';
-import { type Exit, type ExitEvent, judgeExit } from '../../cluster/exits/judge-exit.ts';
+import {
+  type Circumstances,
+  type Exit,
+  type ExitEvent,
+  judgeExit,
+} from '../../cluster/exits/judge-exit.ts';
 import type { Fault, FaultKind } from '../../nemesis/fault.ts';
 
 export interface Disturbance {
@@ -77,11 +82,12 @@ export class Disturbances {
   }
 
   /** Adds the result of `explain` to the circumstances of an exit. */
-  judge(exit: Exit, cause: Disturbance | undefined): ExitEvent {
-    if (cause === undefined) return judgeExit(exit, {});
-    const text = `during ${cause.text}, and was restarted`;
-    const declared = this.mayExit.includes(exit.node) && text;
-    return judgeExit(exit, { declared, [cause.isDelay ? 'delay' : 'dependency']: text });
+  judge(exit: Exit, cause: Pick<Disturbance, 'text' | 'isDelay'> | undefined): ExitEvent {
+    const text = cause && `during ${cause.text}, and was restarted`;
+    const added: Circumstances = cause?.isDelay ? { delay: text } : { dependency: text };
+    // The declaration is no reason for an exit by itself.
+    const declared = this.mayExit.includes(exit.node) && (text ?? exit.circumstances?.restart);
+    return judgeExit(exit, declared ? { ...added, declared } : added);
   }
 
   isTarget(service: NodeName): boolean {

@@ -39,7 +39,7 @@ function monitorModel(mayExit: string[] = []) {
     isOwner: true,
     closedLimitMs: 10_000,
     emit: (event) => void (event.type === 'exit' && crashes.push(event)),
-    readLog: () => LOG,
+    readLog: () => ({ log: LOG }),
     isCancelled: () => false,
   });
   monitor.start();
@@ -102,3 +102,20 @@ test('a restart policy does not excuse an exit during a delay', async () => {
   await injectForMinute({ kind: 'pause', nodes: ['db'] }, () => (exit = monitor.reviewExit(exit)));
   expect([monitor.restarts, exit]).toMatchObject([0, { effect: 'weak' }]);
 });
+
+test.each<[string, string[], number, object]>([
+  ['TypeError: x is not a function', [], 0, { type: 'exit' }],
+  ['TypeError: x is not a function', ['api'], 1, { effect: 'note' }],
+  ['Error: read ECONNRESET', [], 1, { effect: 'weak' }],
+])(
+  '"%s" during the restart of a dependency, with mayExit %j',
+  async (error, mayExit, restarts, expected) => {
+    const { monitor, injectForMinute } = monitorModel(mayExit);
+    let exit: ExitEvent = { ...EXIT, log: ['  ^', error, 'Node.js v24.0.0'] };
+    await injectForMinute(
+      { kind: 'restart', nodes: ['db'] },
+      () => (exit = monitor.reviewExit(exit)),
+    );
+    expect([monitor.restarts, exit]).toMatchObject([restarts, expected]);
+  },
+);

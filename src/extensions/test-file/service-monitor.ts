@@ -7,7 +7,7 @@
 import { getOrCreate } from '../../base/get-or-create.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { waitUntil } from '../../base/timers.ts';
-import { type Exit, type ExitEvent, judgeExit } from '../../cluster/exits/judge-exit.ts';
+import type { Exit, ExitEvent } from '../../cluster/exits/judge-exit.ts';
 import type { SystemEvent } from '../../cluster/system.ts';
 import type { Fault, FaultReport } from '../../nemesis/fault.ts';
 import type { Evidence, Obligation } from '../../runner/obligations/obligation.ts';
@@ -24,7 +24,7 @@ export interface ServiceMonitorOptions {
   /** How long a port may stay closed, as it does while a file watcher restarts its server. */
   readonly closedLimitMs: number;
   emit(event: SystemEvent): void;
-  readLog(service: NodeName): readonly string[];
+  readLog(service: NodeName): Pick<Exit, 'log' | 'output'>;
   isCancelled(): boolean;
 }
 
@@ -36,6 +36,8 @@ const POLL_MS = 50;
 const RESTART_MS = 30_000;
 /** A worker shows no sign of readiness, so its restart has succeeded only if it keeps running for this long. */
 const WORKER_START_MS = 3000;
+/** A service that exits again while it is restarted has probably found its dependency unavailable. */
+const RESTART = { text: 'a restart', isDelay: false } as const;
 const RESTART_POLLING = { intervalMs: 500, maxIntervalMs: 2000 };
 
 export function oweUptime(service: NodeName): Obligation {
@@ -118,7 +120,7 @@ export class ServiceMonitor implements Injector {
     this.#exits.set(service, exit);
     if (this.#down.has(service)) return exit;
     this.#onExit.get(service)?.();
-    if (this.#restarting.has(service)) return judgeExit(exit, { dependency: 'during its restart' });
+    if (this.#restarting.has(service)) return disturbances.judge(exit, RESTART);
     const judged = disturbances.judge(exit, cause);
     if (judged.type === 'excused-exit') this.#scheduleRestart(service);
     return judged;
@@ -241,7 +243,7 @@ export class ServiceMonitor implements Injector {
       return !(await isClosed()) || isExempt();
     };
     if (await waitUntil(isOver, { intervalMs: 4 * POLL_MS, timeoutMs, isCancelled })) return;
-    const status = { code: null, signal: null, log: readLog(service) };
+    const status = { code: null, signal: null, ...readLog(service) };
     const exit = disturbances.judge({ node: service, ...status, closedMs: timeoutMs }, cause);
     if (exit.type === 'exit') return this.#markDown(service, exit);
     this.#options.emit(exit);

@@ -165,7 +165,7 @@ export class TestRun implements RunExtension {
     const clients = this.#useClients(system.infos ?? []);
     const { test, plan, signal } = this.#options;
     system.onEvent((event) => {
-      if (this.#run === undefined && (event.type === 'exit' || event.type === 'gone'))
+      if (this.#run === undefined && ['exit', 'excused-exit', 'gone'].includes(event.type))
         this.#exits.push(event);
     });
     const actions = listUsedActions(test, plan);
@@ -337,7 +337,10 @@ export class TestRun implements RunExtension {
       isOwner: plan.services !== undefined,
       closedLimitMs: Math.max(plan.final.timeoutMs, 2 * startupMs),
       emit: (event) => this.#run?.emit(event),
-      readLog: (service) => logTails(logDir)[service] ?? [],
+      readLog: (service) => ({
+        log: logTails(logDir)[service] ?? [],
+        output: logTails(logDir, Infinity)[service] ?? [],
+      }),
       isCancelled: () =>
         this.#isFinished || this.#run?.isEndingEarly() === true || this.#run?.hasCrash() === true,
     });

@@ -24,7 +24,7 @@ export function summarizeSeed(
   runOptions: RunSettings,
 ): SimulatedSeed {
   const { plan, verdict, runRecord, traceHash, figures } = simulation;
-  const { valid, anomalies, reason, why } = verdictPart(verdict);
+  const { valid, anomalies, reason, why, weakReason } = verdictPart(verdict);
   const effectiveFaults: Record<string, number> = {};
   for (const { fault, bitten: tookEffect } of runRecord.faults)
     effectiveFaults[fault.kind] = (effectiveFaults[fault.kind] ?? 0) + (tookEffect ? 1 : 0);
@@ -32,7 +32,7 @@ export function summarizeSeed(
     seed: plan.seed,
     valid,
     anomalies,
-    ...given({ reason, why, owedFaults: plan.owedFaults }),
+    ...given({ reason, why, weakReason, owedFaults: plan.owedFaults }),
     system: plan.system,
     workload: plan.workload.name,
     bugs: plan.bugs,

@@ -23,6 +23,7 @@ import {
   describeOutage,
   describeUpdates,
   describeUpgrade,
+  listExitRows,
   listReactions,
 } from '../run-text.ts';
 import { describeFailureContext } from '../failure-context.ts';
@@ -156,10 +157,10 @@ function explainVerdict(verdict: VerdictDocument): string {
     return 'The state of a key contradicts what the test requires of the actions on it.';
   if (valid === false)
     return 'The history violates the guarantee that was checked. The evidence below is sufficient to show this.';
-  if (verdict.proved === false)
-    return 'No violation was found, but the checker could not prove that there is none.';
   if (weak === true)
     return `No violation was found, but the test was weak: ${explainWeakness(verdict)}.`;
+  if (verdict.proved === false)
+    return 'No violation was found, but the checker could not prove that there is none.';
   if (verdict.properties?.some(({ inSuite }) => inSuite) === true)
     return `No violation was found, but ${SUITE_CAVEAT}.`;
   if (verdict.properties?.some(isAssertion) === true)
@@ -218,6 +219,7 @@ function runFacts(results: Results): Line[] {
     ['views', epochs === null ? undefined : `epoch ${epochs.first} to ${epochs.last}`],
     ['leaders', leadersText(results)],
     ...labelRows('kubernetes', listReactions(results)),
+    ...listExitRows(results),
     ...skipped.map(({ kind, reason }): Line => ['skipped', `${kind}: ${reason}`]),
     ...notes.map((note): Line => ['note', note]),
   ]);

@@ -4,6 +4,7 @@ import type { Label } from '../../base/labels.ts';
 import { describeUntested } from '../../search/hunt/declarations.ts';
 import type { FeatureKind, HuntResult } from '../../search/hunt/hunt-result.ts';
 import { listStepLines } from '../disk-steps.ts';
+import { listExitRows } from '../run-text.ts';
 import { describeRaces } from '../run-text.ts';
 import { labelRows, type Line, withText } from '../text.ts';
 import { describeRuns, describeTime } from './hunt-summary.ts';
@@ -69,6 +70,7 @@ export function coverageLines(result: HuntResult, verbose: boolean): Line[] {
       'leaders',
       leaderChanges === null ? undefined : plural(leaderChanges, 'leader or view change'),
     ],
+    ...listExitRows(result.coverage),
     ['suite', reached && describeReached(Object.keys(reached).length, unreached.length)],
     ...labelRows('not reached', abbreviate(unreached)),
     // The reason for a weak pass already lists them.

@@ -24,7 +24,13 @@ export function toHuntSuite(result: HuntResult): TestSuite {
       durationMs: 0,
       outcome: groupOutcome(group, result),
     })),
-    { classname, name: 'hunt', durationMs: result.durationMs, outcome: huntOutcome(result) },
+    {
+      classname,
+      name: 'hunt',
+      durationMs: result.durationMs,
+      outcome: huntOutcome(result),
+      weakReason: result.weakReason,
+    },
   ];
   return { name: 'hermes hunt', valid: result.valid, why: result.why ?? '', cases };
 }

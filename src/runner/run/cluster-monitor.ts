@@ -82,7 +82,8 @@ export class ClusterMonitor {
   take(raw: Exclude<SystemEvent, { type: 'client-error' }>): void {
     const run = this.#run;
     const event = 'log' in raw ? { ...raw, log: raw.log.map(redact) } : raw;
-    run.sample({ ...event });
+    // The longer log of an exit only serves to classify it.
+    run.sample({ ...event, output: undefined });
     const timeNs = run.clock.nowNs();
     if (event.type === 'note') run.note(event.text);
     if (event.type === 'missing') this.#missing.push({ ...event, text: redact(event.text) });
@@ -110,10 +111,10 @@ export class ClusterMonitor {
   }
 
   #recordExit(reported: ExitEvent, timeNs: number): void {
-    const { node, lost, log } = reported;
+    const { node, lost } = reported;
     const { nemesis } = this.#run;
     const exit = judgeExit(reported, {
-      host: lost && `because the host ${lost} became unreachable: ${log.at(-1)}`,
+      host: lost && `because the host ${lost} became unreachable`,
       damage: nemesis.damaged(node) && 'after its files were damaged',
       disk: nemesis.explains(node) && 'during a disk error',
     });

@@ -1,9 +1,7 @@
 /** Describes the exits that did not count as crashes. */
 import type { NodeName } from '../../base/operation.ts';
-import { truncate } from '../../base/truncate.ts';
-import { findError, formatStatus } from '../../cluster/exits/classify-exit.ts';
+import { formatStatus, quoteError } from '../../cluster/exits/classify-exit.ts';
 import type { ExcusedExit } from '../../cluster/exits/judge-exit.ts';
-import type { RunEvents } from './run-facts.ts';
 import type { TimedExit } from './run-record.ts';
 
 export interface LostHost {
@@ -15,24 +13,51 @@ export interface LostHost {
   readonly why: string;
 }
 
-const MAX_ERROR_LENGTH = 200;
+/** The exits of one node that had the same circumstance, status and effect. `text` quotes the error of the first. */
+export interface ExitGroup {
+  readonly text: string;
+  readonly count: number;
+  /** Whether they make a pass weak. */
+  readonly weak: boolean;
+}
+
+const MAX_WEAK_EXITS = 3;
 const REMEDY = 'fix the error, or list it in "mayExit" if the exit is by design';
 
-/** Returns one note for the exits of each node in the same circumstances. */
-export function describeExits(exits: readonly ExcusedExit[]): string[] {
-  return selectFirst(exits, describeExcuse).map((exit) => {
-    const error = exit.code === 0 ? undefined : findError(exit.log);
-    return `${describeExcuse(exit)} (${formatStatus(exit)}${quote(error)})`;
+export function groupExits(exits: readonly ExcusedExit[] = []): ExitGroup[] {
+  const describe = (exit: ExcusedExit): string =>
+    `${exit.node} exited ${exit.excuse} (${formatStatus(exit)})`;
+  const groups = Map.groupBy(exits, (exit) => `${exit.effect} ${describe(exit)}`);
+  return Array.from(groups.values(), (same) => {
+    const exit = same[0] as ExcusedExit;
+    return {
+      text: describe(exit) + quoteError(exit),
+      count: same.length,
+      weak: exit.effect === 'weak',
+    };
   });
 }
 
-/** Returns the first exit of each node that makes a pass weak. */
-export function listWeakExits({ excusedExits = [] }: RunEvents): string[] {
-  const weak = excusedExits.filter(({ effect }) => effect === 'weak');
-  return selectFirst(weak, ({ node }) => node).map((exit) => {
-    const error = findError(exit.log) ?? exit.log.findLast((line) => line.trim() !== '');
-    return `${describeExcuse(exit)}${quote(error)} (${REMEDY})`;
-  });
+/** Adds up the groups of several runs, whose errors may differ in details such as times and ports. */
+export function addExitGroups(
+  a: readonly ExitGroup[] = [],
+  b: readonly ExitGroup[] = [],
+): ExitGroup[] {
+  const groups = Map.groupBy([...a, ...b], ({ text, weak }) => `${weak} ${text.split(': "')[0]}`);
+  return Array.from(groups.values(), (same) =>
+    same.reduce((sum, { count }) => ({ ...sum, count: sum.count + count })),
+  );
+}
+
+export function formatExitGroup({ text, count }: ExitGroup): string {
+  return count === 1 ? text : `${count} × ${text}`;
+}
+
+/** Returns why the exits make a pass weak, if they do. */
+export function explainWeakExits(groups: readonly ExitGroup[] = []): string | undefined {
+  const texts = groups.filter(({ weak }) => weak).map(({ text }) => text);
+  if (texts.length === 0) return undefined;
+  return `${texts.slice(0, MAX_WEAK_EXITS).join(', and ')} (${REMEDY})`;
 }
 
 export function listLostHosts(exits: readonly TimedExit[]): LostHost[] {
@@ -41,16 +66,4 @@ export function listLostHosts(exits: readonly TimedExit[]): LostHost[] {
     const { lost: host = '', timeNs, log } = same[0] as TimedExit;
     return { host, nodes: same.map(({ node }) => node), timeNs, why: log.at(-1) ?? '' };
   });
-}
-
-function selectFirst<T>(items: readonly T[], getKey: (item: T) => string): T[] {
-  return Array.from(Map.groupBy(items, getKey).values(), ([first]) => first as T);
-}
-
-function describeExcuse({ node, excuse }: ExcusedExit): string {
-  return `${node} exited ${excuse}`;
-}
-
-function quote(line: string | undefined): string {
-  return line === undefined ? '' : `: "${truncate(line, MAX_ERROR_LENGTH)}"`;
 }

@@ -1,6 +1,7 @@
 /** Finds panics, failed assertions and sanitizer reports in the log of a node. */
 import { given } from '../../base/given.ts';
 import type { NodeName } from '../../base/operation.ts';
+import { formatCrash } from '../../checkers/signature.ts';
 import { findPanicDetail } from './panic-detail.ts';
 
 export interface Panic {
@@ -97,4 +98,8 @@ export async function findPanic(
   if (report.length === 0 || isExpected()) return undefined;
   const excerpt = report.slice(0, EXCERPT_LINES);
   return { node, line: start, excerpt, ...given({ detail: findPanicDetail(report) }) };
+}
+
+export function describePanic({ node, line, excerpt, detail }: Panic): string {
+  return `Line ${line} of nodes/${node}.log reports a panic: ${formatCrash(excerpt[0] ?? '', detail)}`;
 }

@@ -8,7 +8,7 @@ import { countRaces } from '../clients/count-races.ts';
 import { type Fault, hasHandovers, nameKind } from '../../nemesis/fault.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { RunDirectory } from '../../history/store.ts';
-import { listLostHosts, type LostHost } from './excused-exits.ts';
+import { type ExitGroup, groupExits, listLostHosts, type LostHost } from './excused-exits.ts';
 import type { RunRecord } from './run-record.ts';
 import type { StepCoverage } from '../../nemesis/step-coverage.ts';
 import { type FaultRecord, formatFaultRecord, measureFaultMs } from './fault-record.ts';
@@ -162,6 +162,8 @@ export interface Results
   /** The checks and keys that the online check deferred to the final check, with the reasons. */
   readonly judgedLate: readonly string[];
   readonly notes: readonly string[];
+  /** The exits that did not count as crashes, if there were any. */
+  readonly excusedExits?: readonly ExitGroup[];
   /** The hosts that became unreachable during the run, with their nodes. */
   readonly lostHosts?: readonly LostHost[];
   /** What Kubernetes did during the run, such as restarting a container or replacing a pod. */
@@ -185,6 +187,7 @@ export type RunOutcome = Pick<
   | 'valid'
   | 'reason'
   | 'why'
+  | 'weakReason'
   | 'anomalies'
   | 'again'
   | 'comparison'
@@ -208,6 +211,7 @@ export interface ResultParts {
 
 export function makeResults(parts: ResultParts): Results {
   const { plan, verdict, runRecord, events, directory } = parts;
+  const excusedExits = groupExits(runRecord.excusedExits);
   const lostHosts = listLostHosts(runRecord.excusedExits ?? []);
   const lostNodes = lostHosts.flatMap(({ nodes }) => nodes);
   const isOnLiveHost = ({ node = '' }: { readonly node?: NodeName }): boolean =>
@@ -271,6 +275,7 @@ export function makeResults(parts: ResultParts): Results {
     seen: describeViolation(runRecord),
     judgedLate: runRecord.judgedLate,
     notes: runRecord.notes,
+    ...(excusedExits.length > 0 && { excusedExits }),
     ...(lostHosts.length > 0 && { lostHosts }),
     ...given({ logs: parts.logs, untested: parts.untested, reactions: runRecord.reactions }),
     left: parts.left,

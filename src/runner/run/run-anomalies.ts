@@ -3,7 +3,7 @@ import { capitalize, duration, formatSeconds } from '../../base/format.ts';
 import { formatCrash, maskDetail, maskNumbers } from '../../checkers/signature.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import { findError } from '../../cluster/exits/classify-exit.ts';
-import type { Panic } from './panics.ts';
+import { describePanic, type Panic } from './panics.ts';
 import type { RunEvents, RunFacts } from './run-facts.ts';
 import type { TimedExit } from './run-record.ts';
 import { lostItsPort, notRecovered, notServed } from './unknown-reasons.ts';
@@ -48,7 +48,7 @@ function crashAnomaly(
         ];
   const panic = panics.find((each) => each.node === node);
   const lines = panic?.excerpt ?? log;
-  const evidence = panic === undefined ? quoteLog(log) : ` ${panicText(panic)}`;
+  const evidence = panic === undefined ? quoteLog(log) : ` ${describePanic(panic)}`;
   return {
     type: 'crash',
     form:
@@ -79,7 +79,7 @@ function panicAnomaly(panic: Panic): Anomaly {
   return {
     type: 'panic',
     form: formatPanicForm(panic),
-    why: `${panicText(panic)} (If such lines are expected, replace the patterns with --panic-pattern.)`,
+    why: `${describePanic(panic)} (If such lines are expected, replace the patterns with --panic-pattern.)`,
     operations: [],
     detail: { node, line, log: excerpt },
   };
@@ -90,10 +90,6 @@ function formatPanicForm(
   header: string = maskNumbers(excerpt[0] ?? ''),
 ): string {
   return formatCrash(header, detail && maskDetail(detail));
-}
-
-function panicText({ node, line, excerpt, detail }: Panic): string {
-  return `Line ${line} of nodes/${node}.log reports a panic: ${formatCrash(excerpt[0] ?? '', detail)}`;
 }
 
 export function findInternal({ broken }: RunEvents): Anomaly | undefined {

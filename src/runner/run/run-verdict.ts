@@ -7,7 +7,7 @@ import { explainUnmet, listWeaknesses } from '../obligations/obligation.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Span } from '../plan/sim-conditions.ts';
 import { beyondPromise } from './damaged-nodes.ts';
-import { listWeakExits } from './excused-exits.ts';
+import { explainWeakExits, groupExits } from './excused-exits.ts';
 import { excuseExhaustion } from './payload-verdict.ts';
 import { findInternal, findStuck, listCrashes, listViolations } from './run-anomalies.ts';
 import type { RunContext, RunEvents, RunFacts } from './run-facts.ts';
@@ -50,7 +50,7 @@ const RULES: readonly Rule[] = [
     'weak',
     ({ verdict }) => (verdict.valid === true && verdict.weak ? explainWeakness(verdict) : []),
   ],
-  ['weak', listWeakExits],
+  ['weak', ({ excusedExits }) => explainWeakExits(groupExits(excusedExits))],
   ['weak', ({ unmet }) => listWeaknesses(unmet)],
 ];
 

@@ -28,7 +28,6 @@ import { FinalPhases } from './final-phases.ts';
 import { FinalTour } from './final-tour.ts';
 import { initialCheck, type WrongResponse } from './initial-check.ts';
 import { Load } from './load.ts';
-import { describeExits } from './excused-exits.ts';
 import type { FaultRecord } from './fault-record.ts';
 import { NemesisRun, type NemesisRunOptions } from './nemesis-run.ts';
 import type { RunClock } from './run-clock.ts';
@@ -389,7 +388,7 @@ export class Runner {
         ...this.#extensions.flatMap((each) => each.listObligations?.() ?? []),
       ],
       evidence: this.#extensions.flatMap((each) => each.listEvidence?.() ?? []),
-      notes: [...this.#notes, ...describeExits(this.#monitor.excusedExits)],
+      notes: [...this.#notes],
     };
     this.#ended.resolve(excuseDamagedNodes(record));
     system.finish();

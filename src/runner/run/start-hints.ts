@@ -22,7 +22,7 @@ export function explainStartError(error: unknown, plan: Plan, context: PlanConte
   const log = tail.length > 0 && ['Its log ends with:', ...tail].join('\n  ');
   const knobs =
     plan.knobs &&
-    `The seed chose the settings ${plan.knobs.join(' ')}. If this server rejects one, run hermes fuzz with --no-knobs.`;
+    `The seed chose the settings ${plan.knobs.join(' ')}. To test the defaults instead, run hermes fuzz with --no-knobs.`;
   const additions = [log, knobs, usesProxies(plan, context) && HINT].filter(Boolean);
   if (additions.length === 0) return error;
   return new UserError(error.message, [error.hint, ...additions].filter(Boolean).join('\n'));

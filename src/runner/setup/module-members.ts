@@ -53,6 +53,7 @@ export const TARGET_MEMBERS: Members<Target> = {
   storeWide: 'strings?',
   isolatesRuns: 'boolean?',
   panicPatterns: 'list?',
+  mayExit: 'list?',
   status: 'function?',
   leader: 'function?',
   isLeaderless: 'function?',

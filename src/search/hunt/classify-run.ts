@@ -25,6 +25,7 @@ export interface FinishedRun {
   readonly faults: readonly (Omit<FaultEffect, 'nodes'> &
     Pick<FaultResult, 'id' | 'shape' | 'step' | 'maintenance'>)[];
   readonly diskSteps?: Coverage['diskSteps'];
+  readonly excusedExits?: Coverage['excusedExits'];
   readonly leaderChanges: number | null;
 }
 
@@ -58,6 +59,7 @@ export interface CountedRun {
   readonly reached?: Coverage['reached'];
   readonly steps?: Coverage['steps'];
   readonly diskSteps?: Coverage['diskSteps'];
+  readonly excusedExits?: Coverage['excusedExits'];
 }
 
 export type ClassifiedRun = WastedRun | CountedRun;
@@ -136,7 +138,7 @@ export function classifyRun(
     races: (plan.clients.races && countRaces(history.events)) || 0,
     leaderChanges,
     ...(coverage && { steps: describeCoverage(coverage) }),
-    ...given({ diskSteps: run.diskSteps }),
+    ...given({ diskSteps: run.diskSteps, excusedExits: run.excusedExits }),
     ...(plan.suite && { reached: countReached(verdict) }),
   };
 }
@@ -185,7 +187,7 @@ export function withoutShared(
   const identify = ({ status, signature }: RunFailure): string =>
     signature.startsWith('crash') ? 'crash' : `${status} ${signature}`;
   const seen = new Set(counted.flatMap(({ failures }) => failures.map(identify)));
-  const { diskSteps: _, ...unshared } = run;
+  const { diskSteps: _, excusedExits: __, ...unshared } = run;
   return {
     ...unshared,
     failures: run.failures.filter((failure) => !seen.has(identify(failure))),

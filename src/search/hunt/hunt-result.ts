@@ -3,6 +3,7 @@ import type { Verdict } from '../../checkers/verdict.ts';
 import type { StepCoverage } from '../../nemesis/step-coverage.ts';
 import type { DiagnosisResult } from '../diagnosis/diagnosis-result.ts';
 import type { OwedFault } from '../../runner/obligations/owed-faults.ts';
+import type { ExitGroup } from '../../runner/run/excused-exits.ts';
 import type { Shard } from '../../runner/setup/shard.ts';
 import type { PlanSize } from '../trials/explicit-plan.ts';
 
@@ -17,7 +18,7 @@ export interface HuntResult {
   readonly valid: Verdict['valid'];
   /** The reason for an unknown verdict, and what to try. */
   readonly why?: string;
-  /** Set if the hunt passed without testing all that the target declares, or the runtime could not inject partitions. */
+  /** Set if the hunt passed without testing all that the target declares, without partitions, or despite an uncaught exception. */
   readonly weak?: true;
   readonly weakReason?: string;
   /** The system and its version, such as `etcd 3.4.23`. */
@@ -168,6 +169,8 @@ export interface Coverage {
   readonly steps?: readonly string[];
   /** How often each disk step was seen, and how often a node was crashed before it, if any run waited for one. */
   readonly diskSteps?: StepCoverage;
+  /** The exits that did not count as crashes, if there were any. */
+  readonly excusedExits?: readonly ExitGroup[];
   /** The number of wasted runs by cause. */
   readonly wasted: Readonly<Record<string, number>>;
   /** The cause of the last error, if the hunt gave up because its rounds kept ending with errors. */

@@ -1,6 +1,7 @@
 /** Adds up the runs of a hunt. A single run is a tally too, so the same addition also merges the shards of a hunt. */
 import { given } from '../../base/given.ts';
 import { addStepCoverage } from '../../nemesis/step-coverage.ts';
+import { addExitGroups } from '../../runner/run/excused-exits.ts';
 import type { PlanSize } from '../trials/explicit-plan.ts';
 import type { ClassifiedRun } from './classify-run.ts';
 import type {
@@ -64,6 +65,7 @@ export function tallyRun(
       races,
       leaderChanges,
       ...given({ reached: run.reached, steps: run.steps, diskSteps: run.diskSteps }),
+      ...given({ excusedExits: run.excusedExits }),
     },
   };
 }
@@ -144,6 +146,8 @@ function addCoverage(a: Coverage, b: Coverage): Coverage {
       steps: a.steps ?? b.steps,
       gaveUp: a.gaveUp ?? b.gaveUp,
       diskSteps: (a.diskSteps ?? b.diskSteps) && addStepCoverage(a.diskSteps, b.diskSteps),
+      excusedExits:
+        (a.excusedExits ?? b.excusedExits) && addExitGroups(a.excusedExits, b.excusedExits),
     }),
     leaderChanges:
       a.leaderChanges === null ? b.leaderChanges : a.leaderChanges + (b.leaderChanges ?? 0),

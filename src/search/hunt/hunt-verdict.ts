@@ -6,6 +6,7 @@ import type { FailureGroup, GroupStatus, HuntResult } from './hunt-result.ts';
 import { countUseful, listKinds, type Tally } from './hunt-tally.ts';
 import type { Obligation } from '../../runner/obligations/obligation.ts';
 import { findMissingFaults, type OwedFault } from '../../runner/obligations/owed-faults.ts';
+import { explainWeakExits } from '../../runner/run/excused-exits.ts';
 import { NOT_ATOMIC } from '../../checkers/serial/serial-events.ts';
 
 export type Conclusion = Tally & Pick<HuntResult, 'valid' | 'why' | 'weak' | 'weakReason'>;
@@ -42,6 +43,7 @@ function explainWeakness({ runs, coverage }: Tally): string {
   const unmet = findUnmetFault(coverage.unsupportedFaults ?? [], coverage);
   const untested = describeUntested(coverage).join('; ');
   const reasons = [
+    explainWeakExits(coverage.excusedExits),
     unmet && `${unmet.problem} (${unmet.remedy})`,
     counted < minRuns && !untested && `only ${plural(counted, 'run')} finished (${MORE_TIME})`,
     untested && `the hunt ended before it had tested ${untested} (${MORE_TIME})`,

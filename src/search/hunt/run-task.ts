@@ -140,10 +140,10 @@ async function record(
         outcomes.push(createWastedOutcome(result));
         continue;
       }
-      const { faults, diskSteps, left, recorder } = result.results;
+      const { faults, diskSteps, excusedExits, left, recorder } = result.results;
       const leaderChanges = countFailovers(result.results);
       const run = withoutShared(
-        classifyRun({ ...result, faults, diskSteps, leaderChanges }, task),
+        classifyRun({ ...result, faults, diskSteps, excusedExits, leaderChanges }, task),
         outcomes.map((each) => each.run),
       );
       const cuts = cutNewFailures(result, run, (runs[i] as RoundRun).setup, task);

@@ -1,0 +1,38 @@
+/** Describes the table of exits for the manual. */
+import { SEVERITIES, type Severity } from '../../src/cluster/exits/classify-exit.ts';
+import { type Circumstance, EXIT_TABLE } from '../../src/cluster/exits/judge-exit.ts';
+
+const COLUMNS: Record<Severity, string> = {
+  clean: 'Code 0',
+  error: 'Ordinary',
+  abnormal: 'Abnormal',
+  exception: 'Exception',
+  bug: 'Programming error',
+  fatal: 'Fatal',
+};
+
+const ROWS: Record<Circumstance, string> = {
+  host: 'its host became unreachable',
+  declared:
+    '`mayExit` of the [test](tests.md#crashes) or [target](targets.md#custom-targets) lists it',
+  delay: 'a dependency was delayed',
+  dependency: 'a dependency had another fault',
+  damage: 'its files were damaged',
+  disk: 'a disk error was injected',
+  membership: 'it was being removed or added',
+  restart: 'a restart policy applies',
+  completion: 'a Compose service completed',
+  spared: 'the service is spared',
+  port: 'its port was taken',
+  clock: 'its clock was moved',
+  knobs: 'it was starting with [knobs](targets.md#knobs)',
+};
+
+/** Returns the header and the rows. */
+export function buildExitTable(): [header: string[], rows: string[][]] {
+  const rows = Object.entries(EXIT_TABLE).map(([circumstance, effects]) => [
+    ROWS[circumstance as Circumstance],
+    ...effects,
+  ]);
+  return [['Circumstance', ...SEVERITIES.map((severity) => COLUMNS[severity])], rows];
+}

@@ -1,0 +1,318 @@
+/** The output of real programs on Node 24, Python 3.11, Java 17 and Go 1.26. */
+import type { Severity } from './classify-exit.ts';
+
+interface Sample {
+  readonly name: string;
+  readonly severity: Severity;
+  /** A part of the line that names the uncaught error, if there is one. */
+  readonly error?: string;
+  readonly code: number;
+  readonly log: string;
+}
+
+export const STACK_TRACES: readonly Sample[] = [
+  {
+    name: 'Node: a TypeError',
+    severity: 'bug',
+    error: 'TypeError: Cannot read',
+    code: 1,
+    log: `/app/app.cjs:1
+setTimeout(() => undefined.members);
+                           ^
+
+TypeError: Cannot read properties of undefined (reading 'members')
+    at Timeout._onTimeout (/app/app.cjs:1:28)
+    at listOnTimeout (node:internal/timers:685:17)
+    at process.processTimers (node:internal/timers:618:7)
+
+Node.js v24.21.0`,
+  },
+  {
+    name: 'Node: a rejection with a ReferenceError',
+    severity: 'bug',
+    error: 'ReferenceError: membrs',
+    code: 1,
+    log: `/app/app.cjs:1
+setTimeout(async () => membrs);
+                       ^
+
+ReferenceError: membrs is not defined
+    at Timeout._onTimeout (/app/app.cjs:1:24)
+    at listOnTimeout (node:internal/timers:685:17)
+    at process.processTimers (node:internal/timers:618:7)
+
+Node.js v24.21.0`,
+  },
+  {
+    name: 'Node: a TypeError under npm',
+    severity: 'bug',
+    error: 'TypeError: Cannot read',
+    code: 1,
+    log: `
+> start
+> node app.cjs
+
+/app/app.cjs:1
+setTimeout(() => undefined.members);
+                           ^
+
+TypeError: Cannot read properties of undefined (reading 'members')
+    at Timeout._onTimeout (/app/app.cjs:1:28)
+    at listOnTimeout (node:internal/timers:685:17)
+    at process.processTimers (node:internal/timers:618:7)
+
+Node.js v24.21.0`,
+  },
+  {
+    name: 'Node: a failed fetch',
+    severity: 'exception',
+    error: 'TypeError: fetch failed',
+    code: 1,
+    log: `node:internal/process/promises:394
+    triggerUncaughtException(err, true /* fromPromise */);
+    ^
+
+[TypeError: fetch failed] {
+  [cause]: Error: connect ECONNREFUSED 127.0.0.1:44721
+      at TCPConnectWrap.afterConnect [as oncomplete] (node:net:2021:16) {
+    errno: -111,
+    code: 'ECONNREFUSED',
+    syscall: 'connect',
+    address: '127.0.0.1',
+    port: 44721
+  }
+}
+
+Node.js v24.21.0`,
+  },
+  {
+    name: 'Node: an error event',
+    severity: 'exception',
+    error: 'Error: connect ENOENT',
+    code: 1,
+    log: `node:events:505
+    throw er; // Unhandled 'error' event
+    ^
+
+Error: connect ENOENT ./db.sock
+    at PipeConnectWrap.afterConnect [as oncomplete] (node:net:2021:16)
+Emitted 'error' event on Socket instance at:
+    at emitErrorNT (node:internal/streams/destroy:170:8)
+    at emitErrorCloseNT (node:internal/streams/destroy:129:3)
+    at process.processTicksAndRejections (node:internal/process/task_queues:90:21) {
+  errno: -2,
+  code: 'ENOENT',
+  syscall: 'connect',
+  address: './db.sock'
+}
+
+Node.js v24.21.0`,
+  },
+  {
+    name: 'Node: a logged TypeError',
+    severity: 'error',
+    code: 1,
+    log: `TypeError: Cannot read properties of undefined (reading 'members')
+    at Timeout._onTimeout (/app/app.cjs:1:36)
+    at listOnTimeout (node:internal/timers:685:17)
+    at process.processTimers (node:internal/timers:618:7)`,
+  },
+  {
+    name: 'Node: a logged AssertionError',
+    severity: 'error',
+    code: 1,
+    log: `AssertionError [ERR_ASSERTION]: no lease
+    at Timeout._onTimeout (/app/app.cjs:1:44)
+    at listOnTimeout (node:internal/timers:685:17)
+    at process.processTimers (node:internal/timers:618:7) {
+  generatedMessage: false,
+  code: 'ERR_ASSERTION',
+  actual: undefined,
+  expected: undefined,
+  operator: 'fail',
+  diff: 'simple'
+}`,
+  },
+  {
+    name: 'Python: an IndexError',
+    severity: 'bug',
+    error: 'IndexError: list',
+    code: 1,
+    log: `Traceback (most recent call last):
+  File "/app/app.py", line 3, in <module>
+    pick([])
+  File "/app/app.py", line 2, in pick
+    return members[1]
+           ~~~~~~~^^^
+IndexError: list index out of range`,
+  },
+  {
+    name: 'Python: an AttributeError of a module',
+    severity: 'bug',
+    error: 'AttributeError: ',
+    code: 1,
+    log: `Traceback (most recent call last):
+  File "<frozen runpy>", line 198, in _run_module_as_main
+  File "<frozen runpy>", line 88, in _run_code
+  File "/app/app.py", line 1, in <module>
+    None.members
+AttributeError: 'NoneType' object has no attribute 'members'`,
+  },
+  {
+    name: 'Python: a KeyError in a handler',
+    severity: 'bug',
+    error: 'KeyError: ',
+    code: 1,
+    log: `Traceback (most recent call last):
+  File "/app/app.py", line 2, in <module>
+    raise ConnectionResetError(104, 'reset')
+ConnectionResetError: [Errno 104] reset
+
+During handling of the above exception, another exception occurred:
+
+Traceback (most recent call last):
+  File "/app/app.py", line 4, in <module>
+    {}['retry']
+    ~~^^^^^^^^^
+KeyError: 'retry'`,
+  },
+  {
+    name: 'Python: a network error',
+    severity: 'exception',
+    error: 'FileNotFoundError',
+    code: 1,
+    log: `Traceback (most recent call last):
+  File "/app/app.py", line 2, in <module>
+    socket.socket(socket.AF_UNIX).connect('db.sock')
+FileNotFoundError: [Errno 2] No such file or directory`,
+  },
+  {
+    name: 'Python: a logged IndexError',
+    severity: 'error',
+    code: 1,
+    log: `ERROR:root:request failed
+Traceback (most recent call last):
+  File "/app/app.py", line 4, in serve
+    [][1]
+    ~~^^^
+IndexError: list index out of range`,
+  },
+  {
+    name: 'Python: an IndexError that a script survives',
+    severity: 'error',
+    code: 1,
+    log: `Traceback (most recent call last):
+  File "/app/app.py", line 3, in <module>
+    [][1]
+    ~~^^^
+IndexError: list index out of range
+removed from the cluster`,
+  },
+  {
+    name: 'Python: an IndexError that a script logs last',
+    severity: 'exception',
+    error: 'IndexError',
+    code: 1,
+    log: `ERROR:root:giving up
+Traceback (most recent call last):
+  File "/app/app.py", line 3, in <module>
+    [][1]
+    ~~^^^
+IndexError: list index out of range`,
+  },
+  {
+    name: 'Java: a NullPointerException',
+    severity: 'bug',
+    error: 'java.lang.NullPointerException',
+    code: 1,
+    log: `Exception in thread "main" java.lang.NullPointerException: Cannot invoke "String.length()" because "<parameter1>" is null
+	at App.run(App.java:3)
+	at App.main(App.java:5)`,
+  },
+  {
+    name: 'Java: a wrapped one',
+    severity: 'bug',
+    error: 'Caused by: java.lang.ArrayIndexOutOfBounds',
+    code: 1,
+    log: `Exception in thread "main" java.lang.RuntimeException: apply failed
+	at App.run(App.java:3)
+	at App.main(App.java:5)
+Caused by: java.lang.ArrayIndexOutOfBoundsException: Index 1 out of bounds for length 0
+	... 2 more`,
+  },
+  {
+    name: 'Java: an IOException',
+    severity: 'exception',
+    error: 'java.io.IOException',
+    code: 1,
+    log: `Exception in thread "main" java.io.IOException: Connection reset
+	at App.run(App.java:3)
+	at App.main(App.java:5)`,
+  },
+  {
+    name: 'Java: a logged NullPointerException',
+    severity: 'error',
+    code: 1,
+    log: `java.lang.NullPointerException: Cannot invoke "String.length()" because "<parameter1>" is null
+	at App.run(App.java:3)
+	at App.main(App.java:5)`,
+  },
+  {
+    name: 'Java: an exception of a thread that the JVM survives',
+    severity: 'error',
+    code: 1,
+    log: `Exception in thread "Thread-0" java.lang.NullPointerException: Cannot invoke "String.length()" because "<parameter1>" is null
+	at App.lambda$run$0(App.java:3)
+	at java.base/java.lang.Thread.run(Thread.java:840)
+removed`,
+  },
+  {
+    name: 'Go: an index out of range',
+    severity: 'bug',
+    error: 'panic: runtime error: index',
+    code: 2,
+    log: `panic: runtime error: index out of range [1] with length 0
+
+goroutine 1 [running]:
+main.main()
+	./main.go:8 +0x10`,
+  },
+  {
+    name: 'Go: a nil pointer',
+    severity: 'bug',
+    error: 'panic: runtime error: invalid memory',
+    code: 2,
+    log: `panic: runtime error: invalid memory address or nil pointer dereference
+[signal SIGSEGV: segmentation violation code=0x1 addr=0x0 pc=0x492d82]
+
+goroutine 1 [running]:
+main.main()
+	./main.go:8 +0x2`,
+  },
+  {
+    name: 'Go: another panic',
+    severity: 'fatal',
+    error: 'panic: lost the log',
+    code: 2,
+    log: `panic: lost the log
+
+goroutine 1 [running]:
+main.main()
+	./main.go:7 +0x25`,
+  },
+  {
+    name: 'Go: a recovered panic',
+    severity: 'error',
+    code: 1,
+    log: `15:40:57 panic: runtime error: invalid memory address or nil pointer dereference
+goroutine 1 [running]:
+runtime/debug.Stack()
+	runtime/debug/stack.go:26 +0x5e
+main.main.func1()
+	./main.go:8 +0x25
+panic({0x4b88c0?, 0x58e2c0?})
+	runtime/panic.go:860 +0x13a
+main.main()
+	./main.go:10 +0x3e`,
+  },
+];
