@@ -110,6 +110,7 @@ for (const stack of STACKS) {
     test('passes without the bugs', async () => {
       const output = await fuzz(stack, '', 0);
       expect(output).toMatch(/steps +[1-9]\d* of \d+ races?, [1-9]/);
+      expect(output).not.toContain('mayExit');
     });
   });
 }

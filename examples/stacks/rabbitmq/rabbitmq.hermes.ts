@@ -15,6 +15,8 @@ export default defineTest({
   },
   address: 'http://web',
   spare: ['epmd'],
+  // Both exit with an uncaught error when they lose the broker, and rely on being restarted.
+  mayExit: ['web', 'worker*'],
   actions: { order: ({ http, key, id }) => http.post(`/seats/${key}/${id}`) },
   observe: ({ http, key }) => http.get<Record<number, string>>(`/seats/${key}`),
   always: {

@@ -63,3 +63,8 @@ test('the first circumstance that excuses an exit decides', () => {
   expect(judge(EXITS.one, 'declared', 'delay')).toBe('note');
   expect(judge(EXITS.SIGKILL, 'membership', 'restart')).toBe('note');
 });
+
+test('a circumstance remains when the exit is judged again after its end', () => {
+  const excused = judgeExit(EXITS.one, { dependency: 'during the restart of db' });
+  expect(judgeExit(excused, { dependency: undefined })).toEqual(excused);
+});

@@ -51,7 +51,8 @@ export function getEffect(circumstance: Circumstance, exit: ExitStatus): Effect 
 
 /** Adds circumstances to an exit, and returns the event that reports it. */
 export function judgeExit(exit: Exit, added: Circumstances): ExitEvent {
-  const circumstances = { ...exit.circumstances, ...added };
+  const applicable = Object.fromEntries(Object.entries(added).filter(([, text]) => text));
+  const circumstances: Circumstances = { ...exit.circumstances, ...applicable };
   for (const row of Object.keys(EXIT_TABLE) as Circumstance[]) {
     const excuse = circumstances[row];
     const effect = getEffect(row, exit);

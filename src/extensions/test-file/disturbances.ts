@@ -87,7 +87,7 @@ export class Disturbances {
     const added: Circumstances = cause?.isDelay ? { delay: text } : { dependency: text };
     // The declaration is no reason for an exit by itself.
     const declared = this.mayExit.includes(exit.node) && (text ?? exit.circumstances?.restart);
-    return judgeExit(exit, declared ? { ...added, declared } : added);
+    return judgeExit(exit, { ...added, declared });
   }
 
   isTarget(service: NodeName): boolean {

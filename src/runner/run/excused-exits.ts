@@ -1,6 +1,11 @@
 /** Describes the exits that did not count as crashes. */
 import type { NodeName } from '../../base/operation.ts';
-import { formatStatus, quoteError } from '../../cluster/exits/classify-exit.ts';
+import {
+  classifyExit,
+  findError,
+  formatStatus,
+  quoteError,
+} from '../../cluster/exits/classify-exit.ts';
 import type { ExcusedExit } from '../../cluster/exits/judge-exit.ts';
 import type { TimedExit } from './run-record.ts';
 
@@ -31,7 +36,7 @@ export function groupExits(exits: readonly ExcusedExit[] = []): ExitGroup[] {
   return Array.from(groups.values(), (same) => {
     const exit = same[0] as ExcusedExit;
     return {
-      text: describe(exit) + quoteError(exit),
+      text: describe(exit) + (isRoutine(exit) ? '' : quoteError(exit)),
       count: same.length,
       weak: exit.effect === 'weak',
     };
@@ -66,4 +71,11 @@ export function listLostHosts(exits: readonly TimedExit[]): LostHost[] {
     const { lost: host = '', timeNs, log } = same[0] as TimedExit;
     return { host, nodes: same.map(({ node }) => node), timeNs, why: log.at(-1) ?? '' };
   });
+}
+
+/** The last line of a node that ends in an ordinary way after every removal would only lengthen the summary. */
+function isRoutine(exit: ExcusedExit): boolean {
+  return (
+    exit.effect === 'note' && classifyExit(exit) === 'error' && findError(exit.log) === undefined
+  );
 }
