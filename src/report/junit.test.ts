@@ -36,6 +36,12 @@ test('adds a test case for a verdict that no run shows, and skips it if it is ac
   );
 });
 
+test('gives the reason for a weak batch in a test case that passes', () => {
+  expect(junitXml({ ...toSuite(true, runs.slice(0, 1)), isWeak: true })).toMatch(
+    /tests="2" failures="0" errors="0"[^]*name="verdict".*\n +<system-out>weak: why</,
+  );
+});
+
 test('writes one escaped test case per run, with invalid as a failure and unknown as an error', () => {
   expect(junitXml(toSuite(false, runs))).toMatchInlineSnapshot(`
     "<?xml version="1.0" encoding="UTF-8"?>

@@ -180,7 +180,7 @@ test('a valid verdict shows the checker and the self-check when verbose', () => 
     /checker +.*zones 1 key; linearization found and verified\n +self-check +2 of 2 artificial violations were detected$/,
   );
   const weak = parseTestHistory('0 invoke cas [null,1]\n0 ok cas [null,1]');
-  expect(textOf(weak)).toMatch(/weak {9}the history contains too little/);
+  expect(textOf(weak)).toMatch(/^✔ valid .* \(weak\)\n {2}weak {9}the history contains too little/);
   expect(verdictLine(checkHistory(weak))).toMatch(/\(weak\)$/);
   const replicas: Verdict = { valid: true, checker: 'divergent 2 keys', operations: 0, keys: 2 };
   expect(verdictText({ verdict: { ...replicas, checkMs: 3 }, history: weak, verbose: true })).toBe(

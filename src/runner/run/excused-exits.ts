@@ -30,13 +30,11 @@ const MAX_WEAK_EXITS = 3;
 const REMEDY = 'fix the error, or list it in "mayExit" if the exit is by design';
 
 export function groupExits(exits: readonly ExcusedExit[] = []): ExitGroup[] {
-  const describe = (exit: ExcusedExit): string =>
-    `${exit.node} exited ${exit.excuse} (${formatStatus(exit)})`;
-  const groups = Map.groupBy(exits, (exit) => `${exit.effect} ${describe(exit)}`);
+  const groups = Map.groupBy(exits, (exit) => `${exit.effect} ${describeExit(exit)}`);
   return Array.from(groups.values(), (same) => {
     const exit = same[0] as ExcusedExit;
     return {
-      text: describe(exit) + (isRoutine(exit) ? '' : quoteError(exit)),
+      text: describeExit(exit) + (isRoutine(exit) ? '' : quoteError(exit)),
       count: same.length,
       weak: exit.effect === 'weak',
     };
@@ -71,6 +69,11 @@ export function listLostHosts(exits: readonly TimedExit[]): LostHost[] {
     const { lost: host = '', timeNs, log } = same[0] as TimedExit;
     return { host, nodes: same.map(({ node }) => node), timeNs, why: log.at(-1) ?? '' };
   });
+}
+
+function describeExit(exit: ExcusedExit): string {
+  const status = exit.closedMs === undefined ? formatStatus(exit) : 'its port stayed closed';
+  return `${exit.node} exited ${exit.excuse} (${status})`;
 }
 
 /** The last line of a node that ends in an ordinary way after every removal would only lengthen the summary. */

@@ -2,8 +2,10 @@ import { describe, expect, test } from 'vitest';
 import { cases } from '../../base/cases.case.ts';
 import { type Random, random } from '../../base/random.ts';
 import { hunt } from '../../report/hunt/hunt.case.ts';
+import { toHuntSuite } from '../../report/hunt/hunt-junit.ts';
 import { huntPage } from '../../report/hunt/hunt-page.ts';
 import { formatHunt } from '../../report/hunt/hunt-text.ts';
+import { junitXml } from '../../report/junit.ts';
 import {
   type ClassifiedRun,
   classifyRun,
@@ -160,6 +162,21 @@ test('a few runs with the faults of a plain round pass weakly', () => {
   expect(decide(10)).toMatchObject({ valid: true, weakReason: expect.stringMatching(/^only 2 /) });
   const others = [decide(9), decide(10, { minRuns: 3 }), decide(10, { needsFaults: false })];
   expect(others.map(({ valid }) => valid)).toEqual(['unknown', 'unknown', 'unknown']);
+});
+
+test('a hunt lists the excused exits of its runs, and is weak for the same ones', () => {
+  const exited = (text: string, weak: boolean): CountedRun => ({
+    ...PASSED,
+    excusedExits: [{ text, count: 2, weak }],
+  });
+  const ordinary = times(10, exited('n1 exited during a disk error (code 1)', false));
+  expect(conclude(sum(ordinary))).not.toHaveProperty('weak');
+  const uncaught = [1, 2].map((port) => exited(`n2 exited (code 1): "Error: port ${port}"`, true));
+  const result = hunt(conclude(sum([...ordinary, ...uncaught])));
+  expect(formatHunt(result, { verbose: false })).toMatch(
+    /\(weak\)\n +In some runs, n2 exited .*port 1"[^]*exits +20 × n1 exited .*\n +4 × n2 exited/,
+  );
+  expect(junitXml(toHuntSuite(result))).toContain('<system-out>weak: in some runs, n2 exited');
 });
 
 test('a pass is weak until some shard has injected the partitions that another could not', () => {

@@ -42,8 +42,9 @@ function explainWeakness({ runs, coverage }: Tally): string {
   const { minRuns = MIN_RUNS } = coverage;
   const unmet = findUnmetFault(coverage.unsupportedFaults ?? [], coverage);
   const untested = describeUntested(coverage).join('; ');
+  const exits = explainWeakExits(coverage.excusedExits);
   const reasons = [
-    explainWeakExits(coverage.excusedExits),
+    exits && `in some runs, ${exits}`,
     unmet && `${unmet.problem} (${unmet.remedy})`,
     counted < minRuns && !untested && `only ${plural(counted, 'run')} finished (${MORE_TIME})`,
     untested && `the hunt ended before it had tested ${untested} (${MORE_TIME})`,
