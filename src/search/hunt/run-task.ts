@@ -24,6 +24,7 @@ import type { Plan } from '../../runner/plan/plan.ts';
 import type { TestSetup } from '../../runner/setup/test-setup.ts';
 import { prepareTest } from '../../extensions/extensions.ts';
 import type { FuzzResult, FuzzRunOptions } from '../../runner/fuzz-types.ts';
+import { groupExits } from '../../runner/run/excused-exits.ts';
 import { type FaultResult, listViewChanges } from '../../runner/run/results.ts';
 import { makeExplicit, sizeOf } from '../trials/explicit-plan.ts';
 import { createRunIn } from '../../history/store.ts';
@@ -112,7 +113,8 @@ async function simulate(
     bitten,
   }));
   const leaderChanges = countFailovers({ ...runRecord, ...listViewChanges(runRecord) });
-  return classifyRun({ plan, verdict, history, faults, leaderChanges }, task);
+  const excusedExits = runRecord.excusedExits?.[0] && groupExits(runRecord.excusedExits);
+  return classifyRun({ plan, verdict, history, faults, excusedExits, leaderChanges }, task);
 }
 
 async function record(
