@@ -1,4 +1,5 @@
 /** Follows the nodes of a run: their states, their crashes, and whatever else the system reports. */
+import { formatSeconds } from '../../base/format.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import { redact } from '../../base/secrets.ts';
 import { type ExcusedExit, type ExitEvent, judgeExit } from '../../cluster/exits/judge-exit.ts';
@@ -114,7 +115,9 @@ export class ClusterMonitor {
     const { node, lost } = reported;
     const { nemesis } = this.#run;
     const exit = judgeExit(reported, {
-      host: lost && `because the host ${lost} became unreachable`,
+      host:
+        lost &&
+        `because the host ${lost} became unreachable ${formatSeconds(timeNs, 1)} into the run`,
       damage: nemesis.damaged(node) && 'after its files were damaged',
       disk: nemesis.explains(node) && 'during a disk error',
     });
