@@ -45,3 +45,9 @@ test('a target declares an exit by its code, its uncaught error or its last line
   expect(matches(['lost the quorum', ...TYPE_ERROR.with(1, 'TypeError: y')])).toBe(false);
   expect(() => parseDeclaredExits(['n*'])).toThrow('expected an exit code or a regular expression');
 });
+
+test('a failed assertion is a programming error, whatever its class', () => {
+  const classify = (line: string) => classifyExit(exit(TYPE_ERROR.with(1, line)));
+  expect(classify('Error: assertion failed: the leader is not a member')).toBe('bug');
+  expect(classify('Error: the SAML assertion has expired')).toBe('exception');
+});

@@ -14,6 +14,8 @@ type Log = readonly string[];
 /** A package manager, a file watcher or a shutdown hook may print this many lines after the report. */
 const MAX_LATER_LINES = 15;
 
+/** A program may throw an error of any class for its own assertions. */
+const FAILED_ASSERTION = /\bassert(?:ion)? fail/i;
 const NODE_BUG = /^(?:Type|Reference|Range|Assertion)Error\b/;
 /** `fetch` reports a network error as a `TypeError`, and some clients do so with the code of a system call. */
 const NODE_NETWORK_ERROR =
@@ -24,7 +26,10 @@ const JAVA_BUG =
   /^(?:Exception in thread ".*?"|Caused by:) java\.\w+\.(?:(?:NullPointer|\w*IndexOutOfBounds|NegativeArraySize|ClassCast|Arithmetic|ConcurrentModification|NoSuchElement)Exception|(?:Assertion|StackOverflow)Error)\b/;
 
 export function findUncaught(log: Log): Uncaught | undefined {
-  return findInGo(log) ?? findInNode(log) ?? findInJava(log) ?? findInPython(log);
+  const uncaught = findInGo(log) ?? findInNode(log) ?? findInJava(log) ?? findInPython(log);
+  const isAssertion =
+    uncaught?.severity === 'exception' && FAILED_ASSERTION.test(uncaught.line ?? '');
+  return isAssertion ? { ...uncaught, severity: 'bug' } : uncaught;
 }
 
 /** The stacks of the goroutines follow the message of a panic that was not recovered. */
