@@ -35,15 +35,14 @@ export async function fuzzRun(
   if (elsewhere !== undefined) return concludeRun(elsewhere, run, undefined);
   try {
     const outcome = await withSystem(run, async (opened) => {
-      const defaultsProblem = await tryDefaults(opened.system, run);
-      if (defaultsProblem !== undefined) return { defaultsProblem };
+      const withKnobs = await tryDefaults(opened.system, run);
+      if (withKnobs !== undefined) return { withKnobs };
       const replanned = options.plan === undefined ? await replan(run, opened) : run;
       const planned = await raiseTimeout(replanned, opened);
       const recording = await recordRun(opened, planned);
       return concludeRun(recording, planned, opened);
     });
-    if (!('defaultsProblem' in outcome)) return outcome;
-    return startAgainWithKnobs(run, outcome.defaultsProblem);
+    return 'withKnobs' in outcome ? startAgain(run, outcome.withKnobs) : outcome;
   } catch (error) {
     const fallback = await findKnobFallback(error, run);
     if ('error' in fallback) throw explainStartError(fallback.error, run.plan, setup.context);
@@ -51,14 +50,13 @@ export async function fuzzRun(
   }
 }
 
-/** Starts a new cluster that keeps its knobs, because the previous one did not survive a restart without them. */
-function startAgainWithKnobs(run: StartedRun, problem: string): Promise<FuzzResult> {
-  const { setup, plan, directory, options, observer } = run;
-  const defaultsProblem = `in a trial restart without the knobs, ${problem}`;
-  observer.onPhase?.(`starting again, because ${defaultsProblem}`);
-  truncateLogs(directory.nodes);
-  const context = { ...setup.context, defaultsProblem };
-  return fuzzRun({ ...setup, context }, plan.seed, { ...options, directory }, observer);
+/** The new cluster gets its own directory if possible, so that the logs of the trial remain. */
+async function startAgain(run: StartedRun, setup: TestSetup): Promise<FuzzResult> {
+  const { plan, directory, options, observer } = run;
+  observer.onPhase?.('starting again with the knobs', setup.context.defaultsProblem);
+  if (options.directory === undefined) await redactLogs(directory.nodes);
+  else truncateLogs(directory.nodes);
+  return fuzzRun(setup, plan.seed, options, observer);
 }
 
 /** Plans the run, and creates its directory. */

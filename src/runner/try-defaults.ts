@@ -3,38 +3,59 @@
  * fails to start or lacks its data. Before the load, the run therefore writes a key, restarts the nodes without the knobs,
  * reads the key, and restarts them with the knobs again.
  */
+import { join } from 'node:path';
 import { raceAbort } from '../base/aborted.ts';
 import { redact } from '../base/secrets.ts';
+import { formatStatus, quoteError } from '../cluster/exits/classify-exit.ts';
+import { type Exit, getEffect } from '../cluster/exits/judge-exit.ts';
 import type { System } from '../cluster/system.ts';
 import { type Fault, type FaultReport, restoresDefaults } from '../nemesis/fault.ts';
 import { FIRST_FRESH_KEY, sleep, withSession } from './clients/send.ts';
 import type { StartedRun } from './fuzz-types.ts';
+import type { Obligation } from './obligations/obligation.ts';
 import type { Plan } from './plan/plan.ts';
 import { checkScript, type Step } from './run/check-scripts.ts';
 import { isExpected } from './run/initial-check.ts';
+import type { TestSetup } from './setup/test-setup.ts';
 
 /** The keys below this one are reserved for the initial check. */
 const FIRST_KEY = FIRST_FRESH_KEY + 500_000;
 const RETRY_NS = 100e6;
 
-/** Returns why the nodes must keep their knobs, or undefined if they need not. After a failure, the system is unusable. */
-export async function tryDefaults(
-  system: System,
-  { plan, setup, options, observer }: StartedRun,
-): Promise<string | undefined> {
+/** Returns the setup of a run that keeps its knobs, or undefined if this run need not. After a failure, the system is unusable. */
+export async function tryDefaults(system: System, run: StartedRun): Promise<TestSetup | undefined> {
+  const { plan, setup, options, observer } = run;
   const { subject, workload } = setup.context;
   // The run that made a given plan has tried it, and no knob of the built-in store affects its files.
   if (!plan.temporaryKnobs || options.plan !== undefined || subject.trustedClient) return undefined;
   observer.onPhase?.('trial restart without the knobs');
   const signal = AbortSignal.any([options.interrupt, options.abort]);
   const trial = writeAndRestart(system, plan, workload.model === 'list-append');
-  const exited = Promise.withResolvers<string>();
-  system.onEvent((event) => {
-    if (event.type === 'exit')
-      exited.resolve(`${event.node} exited with ${event.signal ?? `code ${event.code}`}`);
-  });
-  const problem = await raceAbort(Promise.race([trial, exited.promise]), signal);
-  return problem && redact(problem);
+  const exited = Promise.withResolvers<Exit>();
+  system.onEvent((event) => event.type === 'exit' && exited.resolve(event));
+  const failure = await raceAbort(Promise.race([trial, exited.promise]), signal);
+  if (failure === undefined) return undefined;
+  observer.onUnconfirmed?.();
+  return keepKnobs(failure, run);
+}
+
+/** A server may reject the files of another setting even by a panic, so a crash makes the pass weak instead of invalid. */
+function keepKnobs(failure: string | Exit, { setup, directory }: StartedRun): TestSetup {
+  const hasExited = typeof failure !== 'string';
+  const cause = hasExited
+    ? `${failure.node} exited with ${formatStatus(failure)}${quoteError(failure)}`
+    : failure;
+  const problem = redact(`in a trial restart without the knobs, ${cause}`);
+  const context = { ...setup.context, defaultsProblem: problem };
+  if (!hasExited || getEffect('knobs', failure) !== 'crash') return { ...setup, context };
+  const crash: Obligation = {
+    name: 'the trial restart',
+    level: 'default',
+    reason: 'nothing-to-check',
+    problem,
+    remedy: `read ${join(directory.nodes, `${failure.node}.log`)}`,
+  };
+  return { ...setup, context, unmet: [...(setup.unmet ?? []), crash] };
 }
 
 async function writeAndRestart(

@@ -107,3 +107,15 @@ test(
   },
   TIMEOUT_MS,
 );
+
+test(
+  'a crash in the trial restart makes the pass weak, and its log remains',
+  async () => {
+    const { code, results } = await fuzz('defaults-abort', '--no-membership');
+    const [, log = ''] =
+      /trial restart .*SIGABRT.*\(read (\S+)\)/.exec(results.weakReason ?? '') ?? [];
+    expect(code).toBe(0);
+    expect(readFileSync(log, 'utf8')).toContain('started with the defaults');
+  },
+  TIMEOUT_MS,
+);

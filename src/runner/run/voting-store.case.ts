@@ -16,10 +16,11 @@ export type Defect =
   /** The knob selects the file names of the keys, or a format that a server without it rejects. */
   | 'knob-moves-keys'
   | 'knob-changes-format'
+  | 'defaults-abort'
   /** A server without the knob fails to start once the store has been compacted. */
   | 'defaults-reject-snapshot';
 
-export const KNOB = '--snapshot-every=1';
+const KNOB = '--snapshot-every=1';
 const { STORE_DIR = '', DEFECT = '' } = process.env;
 const has = (defect: Defect): boolean => DEFECT === defect;
 const HEARTBEAT_MS = 30;
@@ -42,6 +43,7 @@ function serve([name = '', host, port, list = '', ...knobs]: readonly string[]):
   const isRejected =
     has('knob-changes-format') || (has('defaults-reject-snapshot') && load('snapshot'));
   if (!hasKnob && isRejected) process.exit(3);
+  if (!hasKnob && has('defaults-abort')) process.abort();
   const prefix = hasKnob && has('knob-moves-keys') ? 'moved-' : 'key-';
   const peers = Object.entries(JSON.parse(list) as Record<string, string>);
   const heardMs = new Map<string, number>();
