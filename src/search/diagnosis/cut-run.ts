@@ -21,6 +21,9 @@ export interface RunToCut extends Omit<FailedRun, 'directory'>, Pick<Recipe, 'kn
   readonly logPatterns?: readonly string[] | undefined;
 }
 
+/** The share by which a trial with episodes may last longer than its run. */
+const EPISODES_MARGIN = 0.25;
+
 export function cutRun(run: RunToCut): CutRun[] {
   const { history, isDurable, knobs, logPatterns } = run;
   const plan = withFixedLength(withRecordedTour(run.plan, history.nemesis), history);
@@ -61,7 +64,9 @@ function withFixedLength(original: Plan, { nemesis }: History): Plan {
   const firstId = plan.faults.find(({ episode }) => episode !== undefined)?.id;
   const episodesNs = events.find(({ value }) => value.id === firstId)?.time;
   const handoversNs = episodesNs ?? Math.max(expectEndNs(plan.faults, coverage), lastNs);
-  const endNs = Math.max(handoversNs, lastNs);
+  // The episodes wait for the system, so a slower trial would otherwise end before the decisive fault.
+  const marginNs = episodesNs === undefined ? 0 : Math.round(EPISODES_MARGIN * lastNs);
+  const endNs = Math.max(handoversNs, lastNs) + marginNs;
   const faults = plan.faults.flatMap(({ untilLast, ...fault }): Fault | [] => {
     if (fault.episode === undefined)
       return {

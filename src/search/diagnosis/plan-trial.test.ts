@@ -128,3 +128,35 @@ test('the trial of a run that ended by coverage has a fixed length, and treats a
   ]);
   expect(trial.faults[0]).not.toHaveProperty('untilLast');
 });
+
+test('the trial of a run with episodes keeps their faults apart from those of the handovers', () => {
+  const [partition, kill, ...later] = parseFaults(
+    'partition:majority n1',
+    'kill:minority n1',
+    'kill:one n2',
+    'partition:one n3',
+    'pause:one n3',
+  ) as [Fault, Fault, ...Fault[]];
+  const faults: Fault[] = [
+    { ...partition, handover: { updates: 1, minNs: S, holdNs: S }, deadlineNs: 100 * S },
+    { ...kill, accompanies: true },
+    ...later.map((fault) => ({
+      ...fault,
+      episode: { number: 1, action: fault.kind },
+      ...(fault.kind === 'pause' && { accompanies: true as const }),
+    })),
+  ];
+  const coverage = { handovers: 1, updates: 0, minNs: S, limitNs: 100 * S, handoverNs: S };
+  const run = createRun(faults, 20, { coverage, timeLimitMs: 160_000 });
+  const { recipe } = cutRun(run)[0] as CutRun;
+  const listKinds = (without: string) => {
+    const steps = recipe.steps.filter((step) => nameStep(step) !== without);
+    return planTrial(withSteps(recipe, steps), 1).faults.map(({ kind }) => kind);
+  };
+  expect(listKinds('')).toEqual(faults.map(({ kind }) => kind));
+  expect(listKinds('kill:one in episodes')).toEqual(['partition', 'kill', 'partition', 'pause']);
+  expect(listKinds('partition:one in episodes')).toEqual(['partition', 'kill', 'kill']);
+  expect(planTrial(recipe, 1).faults.at(-1)?.deadlineNs).toBeGreaterThan(
+    run.history.nemesis.at(-1)!.time,
+  );
+});

@@ -8,7 +8,7 @@ import type { Plan } from '../../runner/plan/plan.ts';
 import { applyExclusions } from '../../nemesis/exclusions.ts';
 import {
   listRepeated,
-  nameShape,
+  nameInPart,
   overlaps,
   type Recipe,
   type Step,
@@ -63,11 +63,11 @@ export function withSteps(recipe: Recipe, steps: readonly Step[]): Recipe {
 
 /** Returns the faults with the kind and the planned shape of a step. A companion needs the partition that it accompanies. */
 function selectLike(schedule: readonly Fault[], steps: readonly Step[]): Fault[] {
-  const wanted = schedule.filter(({ id }) => steps.some((step) => step.id === id)).map(nameShape);
+  const wanted = schedule.filter(({ id }) => steps.some((step) => step.id === id)).map(nameInPart);
   const hasPartition = ({ episode }: Fault): boolean =>
-    episode === undefined ? hasHandovers(steps) : wanted.includes('partition:one');
+    episode === undefined ? hasHandovers(steps) : wanted.includes('partition:one in episodes');
   return schedule.filter(
-    (fault) => wanted.includes(nameShape(fault)) && (!fault.accompanies || hasPartition(fault)),
+    (fault) => wanted.includes(nameInPart(fault)) && (!fault.accompanies || hasPartition(fault)),
   );
 }
 

@@ -4,15 +4,15 @@ import type { NemesisEvent } from '../../history/event.ts';
 import type { Fault, FaultKind, FaultReport } from '../../nemesis/fault.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { nameStem } from '../../cluster/roles/evidence.ts';
-import { nameShape, type Step } from './recipe.ts';
+import { nameInPart, type Step } from './recipe.ts';
 
 /** These shapes are the same as `one` if they affect a single node, as they do in a cluster of three. */
 const SMALL_GROUPS: ReadonlySet<string> = new Set(['minority', 'halves', 'majority']);
 
-/** Returns one step for the handovers, and a background step for each other shape of fault. */
+/** Returns one step for the handovers, and a background step for each other shape of fault in them and in the episodes. */
 export function summarizeHandovers(steps: readonly Step[]): Step[] {
   return steps
-    .filter((step) => step === steps.find((other) => nameShape(other) === nameShape(step)))
+    .filter((step) => step === steps.find((other) => nameInPart(other) === nameInPart(step)))
     .map((step) => (step.handover === undefined ? { ...step, isBackground: true } : step));
 }
 
@@ -26,7 +26,7 @@ export function readSteps(plan: Plan, events: readonly NemesisEvent[]): Step[] {
 /** A request to remove a member may change a node's state even if the removal never commits. */
 function mayHaveEffect(stop: NemesisEvent | undefined): boolean {
   const { bitten, counters } = (stop?.value ?? {}) as Partial<FaultReport>;
-  return bitten !== false || (counters?.['requested'] ?? 0) > 0;
+  return bitten !== false || (counters?.['requested'] ?? 0) > 0 || counters?.['left'] === 0;
 }
 
 function toStep(plan: Plan, start: NemesisEvent, stop: NemesisEvent | undefined): Step {
@@ -53,7 +53,7 @@ function toStep(plan: Plan, start: NemesisEvent, stop: NemesisEvent | undefined)
     healNs: Math.max(0, (stop?.time ?? endNs) - endNs),
     ...given({ awaitsRestart, awaitsServices, checksRecovery, afterWrites }),
     ...given({ after, afterOnNode, waitNs, recoveryNs, preemptsAfterNs, handover }),
-    ...given({ atStep: readTrigger(start, planned), maintenance }),
+    ...given({ atStep: readTrigger(start, planned), maintenance, episode: planned?.episode }),
     ...(hasRoles && target !== undefined && { role: nameStem(target) }),
     ...(planned?.atNs === 0 && planned.sequence !== undefined && { isBackground: true }),
   };

@@ -8,7 +8,7 @@ import type { RecipeReport } from './diagnosis-result.ts';
 import {
   findCommonNode,
   listRepeated,
-  nameShape,
+  nameInPart,
   overlaps,
   type Recipe,
   type Step,
@@ -16,7 +16,7 @@ import {
 
 /** Returns a name such as `kill:one`, or `pause:one of db` if the system has several kinds of services. */
 export function nameStep(step: Step): string {
-  return step.role === undefined ? nameShape(step) : `${nameShape(step)} of ${step.role}`;
+  return step.role === undefined ? nameInPart(step) : `${nameInPart(step)} of ${step.role}`;
 }
 
 /** Adds what the fault interrupts, as in `kill:one before the sync of log`. */

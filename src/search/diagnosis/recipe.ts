@@ -64,6 +64,11 @@ export function nameShape({ kind, shape, handover, afterWrites }: Fault): string
   return kind === 'custom' ? shape : [kind, shape].filter(Boolean).join(':');
 }
 
+/** The episodes are another part of a schedule than the handovers, so a recipe may need a shape in only one of them. */
+export function nameInPart(fault: Fault): string {
+  return `${nameShape(fault)}${fault.episode === undefined ? '' : ' in episodes'}`;
+}
+
 export function listRepeated(steps: readonly Step[]): Step[] {
   return steps.filter(({ isBackground }) => !isBackground);
 }
