@@ -51,3 +51,14 @@ test('a failed assertion is a programming error, whatever its class', () => {
   expect(classify('Error: assertion failed: the leader is not a member')).toBe('bug');
   expect(classify('Error: the SAML assertion has expired')).toBe('exception');
 });
+
+test('an unknown option is no programming error', () => {
+  const line = "TypeError [ERR_PARSE_ARGS_UNKNOWN_OPTION]: Unknown option '--snapshots'";
+  expect(classifyExit(exit(TYPE_ERROR.with(1, line)))).toBe('exception');
+});
+
+test('a declared line explains an abort, but not a segmentation fault', () => {
+  const matches = (signal: string): boolean =>
+    isDeclared({ code: null, signal, log: ['lost the quorum'] }, parseDeclaredExits([/quorum/]));
+  expect([matches('SIGABRT'), matches('SIGSEGV')]).toEqual([true, false]);
+});

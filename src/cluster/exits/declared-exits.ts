@@ -7,6 +7,17 @@ export type DeclaredExit = number | Pick<RegExp, 'source' | 'flags'>;
 
 /** An earlier line may have nothing to do with the exit, and would then hide a crash. */
 const LAST_LINES = 5;
+/** A program may abort by design, but no line of its log explains these signals, or a shell's codes for them. */
+const INVOLUNTARY: readonly unknown[] = [
+  'SIGILL',
+  132,
+  'SIGBUS',
+  135,
+  'SIGFPE',
+  136,
+  'SIGSEGV',
+  139,
+];
 
 export function parseDeclaredExits(mayExit: readonly unknown[] = []): DeclaredExit[] {
   return mayExit.map((entry) => {
@@ -21,7 +32,10 @@ export function parseDeclaredExits(mayExit: readonly unknown[] = []): DeclaredEx
 
 export function isDeclared(exit: ExitStatus, declared: readonly DeclaredExit[] = []): boolean {
   const error = findExitError(exit);
-  const lines = error === undefined ? (exit.output ?? exit.log).slice(-LAST_LINES) : [error];
+  const last = INVOLUNTARY.includes(exit.signal ?? exit.code)
+    ? []
+    : (exit.output ?? exit.log).slice(-LAST_LINES);
+  const lines = error === undefined ? last : [error];
   return declared.some((entry) =>
     typeof entry === 'number'
       ? entry === exit.code

@@ -1,4 +1,4 @@
-/** The output of real programs on Node 24, Python 3.11, Java 17 and Go 1.26. */
+/** The output of real programs on Node 24, Python 3.11, Java 17, Go 1.26, Ruby and PHP. */
 import type { Severity } from './classify-exit.ts';
 
 interface Sample {
@@ -198,8 +198,9 @@ Traceback (most recent call last):
 IndexError: list index out of range`,
   },
   {
-    name: 'Python: an IndexError that a script survives',
-    severity: 'error',
+    name: 'Python: an IndexError that a script may have survived',
+    severity: 'exception',
+    error: 'IndexError',
     code: 1,
     log: `Traceback (most recent call last):
   File "/app/app.py", line 3, in <module>
@@ -314,5 +315,149 @@ panic({0x4b88c0?, 0x58e2c0?})
 	runtime/panic.go:860 +0x13a
 main.main()
 	./main.go:10 +0x3e`,
+  },
+  {
+    name: 'Node: a variable whose name begins with "network"',
+    severity: 'bug',
+    error: 'TypeError: networkClient',
+    code: 1,
+    log: `file:///app/netname.mjs:1
+const networkClient={};networkClient.close()
+                                     ^
+
+TypeError: networkClient.close is not a function
+    at file:///app/netname.mjs:1:38
+    at ModuleJob.run (node:internal/modules/esm/module_job:561:25)
+    at async node:internal/modules/esm/loader:647:26
+    at async asyncRunEntryPointWithESMLoader (node:internal/modules/run_main:101:5)
+
+Node.js v24.21.0`,
+  },
+  {
+    name: 'Node: an assertion with a diff',
+    severity: 'bug',
+    error: 'AssertionError',
+    code: 1,
+    log: `node:internal/modules/run_main:107
+    triggerUncaughtException(
+    ^
+
+AssertionError [ERR_ASSERTION]: Expected values to be strictly equal:
++ actual - expected
+
++ 'the leader of this term is n1'
+- 'the leader of this term is n2'
+                               ^
+
+    at file:///app/asrt2.mjs:1:27
+    at ModuleJob.run (node:internal/modules/esm/module_job:561:25)
+    at async node:internal/modules/esm/loader:647:26
+    at async asyncRunEntryPointWithESMLoader (node:internal/modules/run_main:101:5) {
+  generatedMessage: true,
+  code: 'ERR_ASSERTION',
+  actual: 'the leader of this term is n1',
+  expected: 'the leader of this term is n2',
+  operator: 'strictEqual',
+  diff: 'simple'
+}
+
+Node.js v24.21.0`,
+  },
+  {
+    name: 'Python: a TypeError before the output of an exit handler',
+    severity: 'exception',
+    error: 'TypeError',
+    code: 1,
+    log: `Traceback (most recent call last):
+  File "/app/pyatexit.py", line 3, in <module>
+    None['a']
+    ~~~~^^^^^
+TypeError: 'NoneType' object is not subscriptable
+bye`,
+  },
+  {
+    name: 'Python: a TypeError before a warning of the interpreter',
+    severity: 'bug',
+    error: 'TypeError',
+    code: 1,
+    log: `Traceback (most recent call last):
+  File "/app/pynever.py", line 5, in <module>
+    m()
+  File "/app/pynever.py", line 4, in m
+    None['a']
+    ~~~~^^^^^
+TypeError: 'NoneType' object is not subscriptable
+sys:1: RuntimeWarning: coroutine 'w' was never awaited`,
+  },
+  {
+    name: 'Python: a TypeError in a task group',
+    severity: 'bug',
+    error: 'TypeError',
+    code: 1,
+    log: `  + Exception Group Traceback (most recent call last):
+  |   File "/app/pygroup.py", line 5, in <module>
+  |     asyncio.run(m())
+  |   File "/usr/lib/python3.11/asyncio/runners.py", line 190, in run
+  |     return runner.run(main)
+  |            ^^^^^^^^^^^^^^^^
+  |   File "/usr/lib/python3.11/asyncio/runners.py", line 118, in run
+  |     return self._loop.run_until_complete(task)
+  |            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
+  |   File "/usr/lib/python3.11/asyncio/base_events.py", line 653, in run_until_complete
+  |     return future.result()
+  |            ^^^^^^^^^^^^^^^
+  |   File "/app/pygroup.py", line 4, in m
+  |     async with asyncio.TaskGroup() as g: g.create_task(w())
+  |   File "/usr/lib/python3.11/asyncio/taskgroups.py", line 133, in __aexit__
+  |     raise me from None
+  | ExceptionGroup: unhandled errors in a TaskGroup (1 sub-exception)
+  +-+---------------- 1 ----------------
+    | Traceback (most recent call last):
+    |   File "/app/pygroup.py", line 2, in w
+    |     async def w(): None['a']
+    |                    ~~~~^^^^^
+    | TypeError: 'NoneType' object is not subscriptable
+    +------------------------------------`,
+  },
+  {
+    name: 'Python: a message of two lines',
+    severity: 'exception',
+    error: 'RuntimeError',
+    code: 1,
+    log: `Traceback (most recent call last):
+  File "/app/pymulti.py", line 1, in <module>
+    raise RuntimeError('a\\nb')
+RuntimeError: a
+b`,
+  },
+  {
+    name: 'Java: the end of a connection',
+    severity: 'exception',
+    error: 'No line found',
+    code: 1,
+    log: `Exception in thread "main" java.util.NoSuchElementException: No line found
+	at java.base/java.util.Scanner.nextLine(Scanner.java:1651)
+	at A.main(A.java:7)`,
+  },
+  {
+    name: 'Ruby: a NoMethodError',
+    severity: 'bug',
+    error: 'NoMethodError',
+    code: 1,
+    log: `x.rb:1:in '<main>': undefined method 'foo' for nil (NoMethodError)
+
+nil.foo
+   ^^^^`,
+  },
+  {
+    name: 'PHP: a call on null',
+    severity: 'bug',
+    error: 'Uncaught Error',
+    code: 255,
+    log: `
+Fatal error: Uncaught Error: Call to a member function foo() on null in /app/x.php:1
+Stack trace:
+#0 {main}
+  thrown in /app/x.php on line 1`,
   },
 ];
