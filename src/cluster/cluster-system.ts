@@ -74,6 +74,8 @@ export class ClusterSystem implements System {
   readonly #listeners: ((event: SystemEvent) => void)[] = [];
   /** The notes so far. Each is reported once, also to listeners that subscribe after the start. */
   readonly #notes = new Set<string>();
+  /** A restart policy may excuse exits before the run listens, so later listeners receive them too. */
+  readonly #excusedExits: SystemEvent[] = [];
   readonly #startedAt = process.hrtime.bigint();
   readonly #finished = Promise.withResolvers<void>();
   readonly #activeFaults = new Map<number, Fault>();
@@ -230,6 +232,7 @@ export class ClusterSystem implements System {
   onEvent(fn: (event: SystemEvent) => void): void {
     this.#listeners.push(fn);
     for (const text of this.#notes) fn({ type: 'note', text });
+    for (const exit of this.#excusedExits) fn(exit);
   }
 
   run(): Promise<void> {
@@ -402,6 +405,7 @@ export class ClusterSystem implements System {
     }
     let masked = 'log' in event ? { ...event, log: event.log.map(redactLog) } : event;
     if ('output' in masked) masked = { ...masked, output: masked.output.map(redactLog) };
+    if (masked.type === 'excused-exit') this.#excusedExits.push(masked);
     for (const fn of this.#listeners) fn(masked);
   }
 }

@@ -165,7 +165,7 @@ export class TestRun implements RunExtension {
     const clients = this.#useClients(system.infos ?? []);
     const { test, plan, signal } = this.#options;
     system.onEvent((event) => {
-      if (this.#run === undefined && ['exit', 'excused-exit', 'gone'].includes(event.type))
+      if (this.#run === undefined && (event.type === 'exit' || event.type === 'gone'))
         this.#exits.push(event);
     });
     const actions = listUsedActions(test, plan);

@@ -48,7 +48,9 @@ export class WarmCluster {
     this.#logDir = logDir;
     this.#settings = this.#describeSettings(setup, plan);
     this.#disks = neededDisks(plan, setup.context.subject.target);
-    opened.system.onEvent(({ type }) => (this.#hadExit ||= type === 'exit' || type === 'gone'));
+    opened.system.onEvent(
+      ({ type }) => (this.#hadExit ||= ['exit', 'excused-exit', 'gone'].includes(type)),
+    );
   }
 
   /** Starts a cluster for the plan, whose logs go to a temporary directory in `parent`. */
