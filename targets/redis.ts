@@ -48,6 +48,10 @@ const KNOBS: Knobs = {
   listNodes: [{ args: ['--list-max-ziplist-size', '1', '--list-compress-depth', '1'] }],
 };
 
+/** The settings of the knobs, as CONFIG REWRITE spells them. */
+const KNOB_SETTINGS =
+  'auto-aof-rewrite-[a-z-]+|repl-backlog-size|repl-diskless-(load|sync)|list-max-[a-z]+-size|list-compress-depth';
+
 /** A server before version 6 rejects `repl-diskless-load`. */
 function listKnobs(version = ''): Knobs {
   const { fullSync: _, ...older } = KNOBS;
@@ -83,6 +87,14 @@ export function withSentinel(name: string, mode = 'primary'): Target {
       command: server,
       args: ['server.conf'],
       files: configFiles(node, mode !== NO_FAILOVER.name),
+      // CONFIG REWRITE stores the knobs, which would otherwise outlast a restart without them.
+      beforeEach: [
+        [
+          'sh',
+          '-c',
+          `grep -Ev '^(${KNOB_SETTINGS}) ' server.conf >new.conf && mv new.conf server.conf`,
+        ],
+      ],
       beside: [[server, 'sentinel.conf', '--sentinel']],
       notAsRoot: true,
     }),
