@@ -6,11 +6,12 @@ import type { HistoryEvent } from '../../history/event.ts';
 import { hasCustomChecks } from '../check-names.ts';
 import { isSkipped } from '../custom-checks.ts';
 import type { UnknownReason, Verdict } from '../verdict.ts';
+import { explainWeakness } from '../weak.ts';
 import type { CheckResult } from './check-types.ts';
 import type { VerdictDocument } from './verdict-document.ts';
 
 type StoredVerdict = Partial<
-  Pick<VerdictDocument, 'anomalies' | 'evidence' | 'properties' | 'reason' | 'why'>
+  Pick<VerdictDocument, 'anomalies' | 'evidence' | 'properties' | 'reason' | 'why' | 'weakReason'>
 >;
 
 /** No check of the history can find these anomalies again. */
@@ -54,8 +55,9 @@ export async function addRunFindings(
   if (stored.reason === 'crashed-check' && hasCustomChecks(result.shown.header)) return result;
   const verdict = combine(result.verdict, stored);
   if (verdict === result.verdict) return result;
+  const outcome = verdict.valid === 'unknown' ? 'unknown' : verdict.valid ? 'weak' : 'invalid';
   const note = isHistoryNamed
-    ? `the run was ${verdict.valid === false ? 'invalid' : 'unknown'} for a reason that this check cannot find; check its directory to see it`
+    ? `the run was ${outcome} for a reason that this check cannot find; check its directory to see it`
     : `this verdict includes the findings in results.json; name history.jsonl to check only the history`;
   const notes = [...result.notes, note];
   if (isHistoryNamed) return { ...result, notes };
@@ -88,9 +90,21 @@ function combine(verdict: Verdict, stored: StoredVerdict): Verdict {
       RUN_ANOMALIES.has(type) || (hasSkipped && !ofHistory.some((found) => found.type === type)),
   );
   if (ofRun.length > 0) return { ...base, valid: false, anomalies: [...ofHistory, ...ofRun] };
-  if (reason === undefined || CHECK_REASONS.has(reason)) return verdict;
+  if (reason === undefined || CHECK_REASONS.has(reason)) return addWeakness(verdict, stored);
   if (verdict.valid === false && !EXCUSES.has(reason)) return verdict;
   return { ...base, valid: 'unknown', reason, why };
+}
+
+/** The stored reason includes that of the run's own check, which the new check may have found again. */
+function addWeakness(verdict: Verdict, { weakReason }: StoredVerdict): Verdict {
+  if (verdict.valid !== true || weakReason === undefined) return verdict;
+  const own = verdict.weak === true ? explainWeakness(verdict) : '';
+  if (own === weakReason) return verdict;
+  return {
+    ...verdict,
+    weak: true,
+    weakReason: weakReason.includes(own) ? weakReason : `${own}; ${weakReason}`,
+  };
 }
 
 /** A run that was killed has no results. */
