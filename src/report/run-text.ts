@@ -252,11 +252,12 @@ export function describeHandovers({ handovers, fixedLeader }: Results): string |
 
 export function describeEpisodes({ episodes }: Results): string | undefined {
   if (episodes === undefined || episodes.count === 0) return undefined;
-  const { faults, onLeader, removedLeader } = episodes;
+  const { faults, onLeader, whileBusy, removedLeader } = episodes;
   const aim = onLeader === 0 ? '' : `, ${count(onLeader)} of them on the leader`;
   const removal =
     removedLeader === undefined ? '' : `; ${removedLeader ? 'a' : 'no'} leader was removed`;
-  return `${count(episodes.count)} with ${plural(faults, 'fault')}${aim}${removal}`;
+  const idle = 2 * whileBusy < faults ? `; the system was busy for only ${count(whileBusy)}` : '';
+  return `${count(episodes.count)} with ${plural(faults, 'fault')}${aim}${removal}${idle}`;
 }
 
 export function describeFinalTour({ finalTour }: Results): string | undefined {

@@ -99,8 +99,9 @@ export function buildEpisodes(
     (episode, i) =>
       episode.map((draw, j) => toFaults(draw, i + 1, j === episode.length - 1, cluster)),
   );
-  // The handovers have had the knobs, so most episodes get the defaults.
-  const lastWithKnobs = episodes[Math.max(0, Math.floor(episodes.length / 3) - 1)];
+  // The handovers have had the knobs, so most episodes get the defaults. Waits leave time for only half of those that fill a period.
+  const expected = lengthNs === undefined ? episodes.length : episodes.length / 2;
+  const lastWithKnobs = episodes[Math.max(0, Math.floor(expected / 3) - 1)];
   if (options.obstacles[RESTART] === undefined)
     lastWithKnobs?.push([toRestart(lastWithKnobs.flat(), cluster)]);
   let atNs = fromNs;

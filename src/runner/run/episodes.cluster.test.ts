@@ -76,6 +76,8 @@ test(
     expect(code).toBe(0);
     expect(results.weakReason).toContain('n4 did not join within 15 s (last error: still joining)');
     expect(results.episodes?.removedLeader).toBe(false);
+    const { stdout } = await start(['check', results.files['dir'] as string]).ended;
+    expect(stdout).toMatch(/^✔ valid .*\(weak\)\n[^]*n4 did not join/);
     const waiting = stderr.split('\n').filter((line) => line.includes('n4 to join'));
     expect(waiting.length).toBeGreaterThan(1);
     expect(waiting.join()).not.toContain('left');
@@ -116,6 +118,16 @@ test(
       /trial restart .*SIGABRT.*\(read (\S+)\)/.exec(results.weakReason ?? '') ?? [];
     expect(code).toBe(0);
     expect(readFileSync(log, 'utf8')).toContain('started with the defaults');
+  },
+  TIMEOUT_MS,
+);
+
+test(
+  'if the target never names its leader, the faults hit the nodes in turn (nightly)',
+  async () => {
+    const { code, results } = await fuzz('leader-never-responds', '--no-membership', '--no-knobs');
+    expect([code, results.episodes?.faults, results.episodes?.onLeader]).toEqual([0, 12, 0]);
+    expect(results.untested).toContain('faults on the leader (no node reported one)');
   },
   TIMEOUT_MS,
 );

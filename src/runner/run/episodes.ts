@@ -13,6 +13,8 @@ export interface EpisodeResults {
   /** The faults that took effect, and those of them that hit the leader. An isolation with a pause counts as one. */
   readonly faults: number;
   readonly onLeader: number;
+  /** Those that started only after the system had acknowledged enough updates to count as busy. */
+  readonly whileBusy: number;
   /** Whether a node was removed while it was the leader. It is absent if the run could remove no leader. */
   readonly removedLeader?: boolean;
 }
@@ -31,6 +33,7 @@ export function countEpisodes(records: readonly FaultRecord[]): EpisodeResults |
     count: new Set(effective.map(({ fault }) => fault.episode?.number)).size,
     faults: effective.length,
     onLeader: onLeader.length,
+    whileBusy: effective.filter(({ startedBy }) => startedBy === 'busy').length,
     ...(mayRemove && { removedLeader: onLeader.some(({ fault }) => fault.kind === 'member') }),
   };
 }

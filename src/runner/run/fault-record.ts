@@ -8,7 +8,7 @@ import type { MaintenanceRecord } from './maintenance.ts';
 /** The reasons why a fault starts, as the report shows them. */
 export const START_CAUSES = {
   time: 'its planned time',
-  sequence: 'the previous fault',
+  sequence: 'its turn',
   companion: 'the fault that it accompanies',
   takeover: 'a takeover',
   operation: 'its operation',

@@ -68,7 +68,8 @@ function describeDefaults(
   faults: readonly FaultRecord[],
 ): string | undefined {
   if (knobs === undefined || findDefaultsNs(faults) !== undefined) return undefined;
-  const advice = [omittedActions?.[RESTART], 'try --no-knobs'].filter(Boolean).join('; ');
+  const reason = omittedActions && (omittedActions[RESTART] ?? 'the run had too few episodes');
+  const advice = [reason, 'try --no-knobs'].filter(Boolean).join('; ');
   return `the default settings (${advice})`;
 }
 

@@ -13,6 +13,7 @@ export type Defect =
   | 'compaction-loses-data'
   | 'removed-leader-aborts'
   | 'admits-no-node'
+  | 'leader-never-responds'
   /** The knob selects the file names of the keys, or a format that a server without it rejects. */
   | 'knob-moves-keys'
   | 'knob-changes-format'
@@ -96,7 +97,7 @@ const target: Target = {
   survives: { data: 'disk' },
   knobs: () => ({ snapshots: [{ args: [KNOB] }] }),
   maintenance: { compact: (node, signal) => send(node, 'compact', signal) },
-  leader: async () => load('leader'),
+  leader: async () => (has('leader-never-responds') ? new Promise(() => {}) : load('leader')),
   program({ name, places = [] }) {
     const { host = '', ports } = places.find((place) => place.name === name) ?? {};
     const urls = places.map((place) => [

@@ -30,6 +30,7 @@ export interface ConditionContext {
     | 'onDiskWrite'
     | 'disks'
     | 'leader'
+    | 'isLeaderless'
     | 'listLeaders'
     | 'settled'
   > &

@@ -17,7 +17,7 @@ export function whenBusy(
   reactions: Reactions,
   begin: Begin,
 ): Condition {
-  const { settleNs, waitNs = 0 } = entry.fault;
+  const { settleNs, waitNs = 0, recoveryNs = 0 } = entry.fault;
   const isOver = (): boolean => run.isStopped() || entry.state !== 'planned';
   const poll = (isMet: () => boolean, limitNs: number, done: (isMet: boolean) => void): void => {
     if (isOver()) return;
@@ -36,11 +36,14 @@ export function whenBusy(
   const aim = (): void => {
     if (entry.fault.episode?.leaders === undefined) return raiseLoad();
     run.wait(entry, 'leader');
-    findLeaders(run.system, (leaders) => {
-      if (isOver()) return;
+    const proceed = (leaders: readonly NodeName[]): void => {
+      if (isOver() || entry.waits !== 'leader') return;
       moveToLeader(entry, leaders, run);
       raiseLoad();
-    });
+    };
+    findLeaders(run.system, proceed);
+    // A target's `leader` may never respond.
+    run.at(run.nowNs() + recoveryNs, () => proceed([]));
   };
   const settle = (limitNs: number): void => {
     const sinceNs = run.system.nowNs();
@@ -75,12 +78,17 @@ function moveToLeader(
     Object.assign(each, initialState(retarget(each.fault, leader)), { hitsLeader: true });
 }
 
+/** A system without a leader would otherwise wait for an election before each fault. */
+async function askTarget(system: ConditionContext['system']): Promise<readonly NodeName[]> {
+  return (await system.isLeaderless?.()) ? [] : ((await system.listLeaders?.()) ?? []);
+}
+
 /** A simulated system must not use promises, so its leader comes from the statuses of its nodes. */
 function findLeaders(
   system: ConditionContext['system'],
   done: (leaders: readonly NodeName[]) => void,
 ): void {
-  if (system.listLeaders !== undefined) return void system.listLeaders().then(done, () => done([]));
+  if (system.listLeaders !== undefined) return void askTarget(system).then(done, () => done([]));
   const statuses: (NodeStatus | undefined)[] = [];
   for (const node of system.nodes)
     system.status?.(node, (status) => {
