@@ -1,6 +1,6 @@
 /** Describes the table of exits for the manual. */
 import { SEVERITIES, type Severity } from '../../src/cluster/exits/classify-exit.ts';
-import { type Circumstance, EXIT_TABLE } from '../../src/cluster/exits/judge-exit.ts';
+import { type Circumstance, EXIT_TABLE } from '../../src/cluster/exits/assess-exit.ts';
 
 const COLUMNS: Record<Severity, string> = {
   clean: 'Code 0',

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { NodeName } from '../base/operation.ts';
 import { UserError } from '../base/user-error.ts';
 import { findExitError, formatStatus } from './exits/classify-exit.ts';
-import type { Exit } from './exits/judge-exit.ts';
+import type { Exit } from './exits/assess-exit.ts';
 import { lastLines } from './local/node-process.ts';
 
 const LOG_LINES = 200;

@@ -6,7 +6,7 @@ import type { NodeName, NodeStatus, Op, Outcome } from '../base/operation.ts';
 import type { DiskRequest, DiskResult } from '../nemesis/disk-requests.ts';
 import type { Fault, FaultReport, MessageTrigger } from '../nemesis/fault.ts';
 import type { FaultSupport } from '../nemesis/support.ts';
-import type { ExitEvent } from './exits/judge-exit.ts';
+import type { ExitEvent } from './exits/assess-exit.ts';
 import type { Peek } from './target.ts';
 import type { NodeInfo } from './target/node-info.ts';
 

@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 import { UserError } from '../base/user-error.ts';
 import { formatStatus, quoteError } from '../cluster/exits/classify-exit.ts';
-import { getEffect } from '../cluster/exits/judge-exit.ts';
+import { getEffect } from '../cluster/exits/assess-exit.ts';
 import { EarlyExitError } from '../cluster/start-errors.ts';
 import type { StartedRun } from './fuzz-types.ts';
 import type { Obligation } from './obligations/obligation.ts';

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { raceAbort } from '../base/aborted.ts';
 import { redact } from '../base/secrets.ts';
 import { formatStatus, quoteError } from '../cluster/exits/classify-exit.ts';
-import { type Exit, getEffect } from '../cluster/exits/judge-exit.ts';
+import { type Exit, getEffect } from '../cluster/exits/assess-exit.ts';
 import type { System } from '../cluster/system.ts';
 import { type Fault, type FaultReport, restoresDefaults } from '../nemesis/fault.ts';
 import { FIRST_FRESH_KEY, sleep, withSession } from './clients/send.ts';

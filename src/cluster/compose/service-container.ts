@@ -9,7 +9,7 @@ import type { NodeName } from '../../base/operation.ts';
 import { redact } from '../../base/secrets.ts';
 import { Container, type ContainerContext } from '../docker/container.ts';
 import type { Signal } from '../driver.ts';
-import { type Exit, judgeExit } from '../exits/judge-exit.ts';
+import { type Exit, assessExit } from '../exits/assess-exit.ts';
 import type { ComposeConfig } from './compose-config.ts';
 import type { Service } from './project.ts';
 
@@ -81,7 +81,7 @@ export class ServiceContainer extends Container {
     this.#completed = code === 0 && mayComplete && !restarts;
     const isExpected = role !== 'node' || (this.#mayRunWorkload && !this.#wasKilled);
     if (this.#completed && isExpected) return;
-    const event = judgeExit(exit, {
+    const event = assessExit(exit, {
       restart: restarts && 'and was restarted, as its restart policy requires',
       completion:
         this.#completed && `for good, so faults have no effect; exclude it with --spare ${node}`,

@@ -3,7 +3,7 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { NodeName } from '../../base/operation.ts';
 import type { Emit, ProcessState, Signal } from '../driver.ts';
-import type { Exit } from '../exits/judge-exit.ts';
+import type { Exit } from '../exits/assess-exit.ts';
 import { readExitLog } from '../local/node-process.ts';
 import { waitAtMost } from '../../base/timers.ts';
 import { sendCommand, setFrozen } from './container-commands.ts';

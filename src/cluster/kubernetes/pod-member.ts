@@ -3,7 +3,7 @@ import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describeExit, SIGNALS } from '../docker/container.ts';
 import type { DriverConfig, Emit, ProcessState, Signal } from '../driver.ts';
-import { judgeExit } from '../exits/judge-exit.ts';
+import { assessExit } from '../exits/assess-exit.ts';
 import type { Agent } from './agent.ts';
 import type { KubernetesConfig } from './kubernetes-runtime.ts';
 import type { Member } from './members.ts';
@@ -186,7 +186,7 @@ export class PodMember {
       emit({ type: 'reaction', ...reaction });
     const { containerID, exitCode } = findExit(this.#status) ?? {};
     if (exitCode === undefined || containerID === findExit(previous)?.containerID) return;
-    const event = judgeExit(describeExit(node, exitCode, this.#logFile), {
+    const event = assessExit(describeExit(node, exitCode, this.#logFile), {
       restart: 'and was restarted by the kubelet',
       spared: options.layout.spared.includes(node) && 'although it is spared',
     });

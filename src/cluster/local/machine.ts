@@ -9,7 +9,7 @@ import { getOrCreate } from '../../base/get-or-create.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { Command, Driver, Emit, MemberSpec, Placement, Signal } from '../driver.ts';
-import type { Exit } from '../exits/judge-exit.ts';
+import type { Exit } from '../exits/assess-exit.ts';
 import { NETNS } from '../netns/addresses.ts';
 import {
   addNodes,

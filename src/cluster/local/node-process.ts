@@ -9,7 +9,7 @@ import { closeSync, fchownSync, fstatSync, mkdirSync, openSync, readSync } from 
 import { dirname } from 'node:path';
 import type { NodeName } from '../../base/operation.ts';
 import type { Command, ProcessState } from '../driver.ts';
-import type { Exit } from '../exits/judge-exit.ts';
+import type { Exit } from '../exits/assess-exit.ts';
 import { runTool } from '../netns/tool.ts';
 import { guardMarks, spawnGroup } from '../watchdog.ts';
 import { sleep, waitUntil } from '../../base/timers.ts';

@@ -2,7 +2,7 @@ import { realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { testDirectory } from '../../history/directory.case.ts';
-import type { Exit } from '../exits/judge-exit.ts';
+import type { Exit } from '../exits/assess-exit.ts';
 import { NodeProcess } from './node-process.ts';
 import { MARKER_VARIABLE } from './process-tree.ts';
 

@@ -13,7 +13,7 @@ import {
   LEAVE_TIMEOUT_MS,
 } from '../../nemesis/kinds/member-restoration.ts';
 import { fromPromise, type Work } from '../../nemesis/work.ts';
-import { type ExitEvent, judgeExit } from '../exits/judge-exit.ts';
+import { type ExitEvent, assessExit } from '../exits/assess-exit.ts';
 import { findNode } from '../find-node.ts';
 import type { SystemEvent } from '../system.ts';
 import type { MemberChanges, Target } from '../target.ts';
@@ -77,15 +77,15 @@ export class ClusterMembers implements Members {
     if (this.#traits?.isBuiltIn !== false) return exit;
     const absence = this.#absences.get(node);
     if (absence !== undefined) {
-      const judged = judgeExit(exit, { membership: 'during a change of its membership' });
-      absence.hasCrashed = judged.type === 'exit';
+      const assessed = assessExit(exit, { membership: 'during a change of its membership' });
+      absence.hasCrashed = assessed.type === 'exit';
       absence.needsStart = !absence.hasCrashed && (absence.isEmpty || !this.#traits.returnsEmpty);
-      return judged;
+      return assessed;
     }
     if (exit.code !== 0 || !this.#returnedWithData.has(node)) return exit;
     this.#markAbsent(node);
     this.reportMissing(node, 'exited after it had rejoined');
-    return judgeExit(exit, { membership: 'after it had rejoined' });
+    return assessExit(exit, { membership: 'after it had rejoined' });
   }
 
   describe(): Work<MemberTraits> {

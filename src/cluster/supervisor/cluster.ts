@@ -13,7 +13,7 @@ import type { Target } from '../target.ts';
 import { buildNodeCommands } from '../target/node-commands.ts';
 import { getClusterId, getSecret } from '../target/target-spec.ts';
 import type { Command, Driver, DriverEvent, Programs } from '../driver.ts';
-import type { Exit } from '../exits/judge-exit.ts';
+import type { Exit } from '../exits/assess-exit.ts';
 import { findNode } from '../find-node.ts';
 import { KeyedMutex } from '../keyed-mutex.ts';
 import { awaitWrite } from '../local/await-write.ts';

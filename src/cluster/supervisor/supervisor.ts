@@ -20,7 +20,7 @@ import type { TargetSecret, TargetSpec } from '../target/target-spec.ts';
 import { createHandler, createObjectHandler, type Methods, Rpc } from '../control/rpc.ts';
 import type { Driver, DriverEvent } from '../driver.ts';
 import { isDeclared } from '../exits/declared-exits.ts';
-import { type ExitEvent, judgeExit } from '../exits/judge-exit.ts';
+import { type ExitEvent, assessExit } from '../exits/assess-exit.ts';
 import { removeClusterDirectory } from '../state/data-directory.ts';
 import { FILES } from '../state/state-directory.ts';
 import { killGroups } from '../watchdog.ts';
@@ -107,12 +107,12 @@ export class Supervisor {
     // A node that exits before the cluster is up has failed to start, whatever the target declares.
     const isDesigned = this.#startupMs !== undefined && isDeclared(exit, this.#config.mayExit);
     const declared = isDesigned && 'as its target declares';
-    if (exit.type === 'excused-exit') return judgeExit(exit, { declared });
+    if (exit.type === 'excused-exit') return assessExit(exit, { declared });
     const isOverdue = this.#programFaults.exited(node);
     const disk = isOverdue && 'before its disk fault could be healed';
-    const judged = judgeExit(exit, { declared, disk });
-    if (isOverdue && judged.type === 'excused-exit') return judged;
-    const reviewed = this.#members.reviewExit(judged);
+    const assessed = assessExit(exit, { declared, disk });
+    if (isOverdue && assessed.type === 'excused-exit') return assessed;
+    const reviewed = this.#members.reviewExit(assessed);
     if (isDesigned && !reviewed.circumstances?.membership) this.#restart(node).catch(() => {});
     return reviewed;
   }

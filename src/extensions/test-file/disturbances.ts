@@ -4,8 +4,8 @@ import {
   type Circumstances,
   type Exit,
   type ExitEvent,
-  judgeExit,
-} from '../../cluster/exits/judge-exit.ts';
+  assessExit,
+} from '../../cluster/exits/assess-exit.ts';
 import type { Fault, FaultKind } from '../../nemesis/fault.ts';
 
 export interface Disturbance {
@@ -82,12 +82,12 @@ export class Disturbances {
   }
 
   /** Adds the result of `explain` to the circumstances of an exit. */
-  judge(exit: Exit, cause: Pick<Disturbance, 'text' | 'isDelay'> | undefined): ExitEvent {
+  assess(exit: Exit, cause: Pick<Disturbance, 'text' | 'isDelay'> | undefined): ExitEvent {
     const text = cause && `during ${cause.text}, and was restarted`;
     const added: Circumstances = cause?.isDelay ? { delay: text } : { dependency: text };
     // The declaration is no reason for an exit by itself.
     const declared = this.mayExit.includes(exit.node) && (text ?? exit.circumstances?.restart);
-    return judgeExit(exit, { ...added, declared });
+    return assessExit(exit, { ...added, declared });
   }
 
   isTarget(service: NodeName): boolean {

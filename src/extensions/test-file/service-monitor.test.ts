@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { type ExitEvent, judgeExit } from '../../cluster/exits/judge-exit.ts';
+import { type ExitEvent, assessExit } from '../../cluster/exits/assess-exit.ts';
 import type { SystemEvent } from '../../cluster/system.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import { Disturbances } from './disturbances.ts';
@@ -98,7 +98,7 @@ test.each<[Fault['kind'], string[], string]>([
 
 test('a restart policy does not excuse an exit during a delay', async () => {
   const { monitor, injectForMinute } = monitorModel();
-  let exit = judgeExit(EXIT, { restart: 'and was restarted' });
+  let exit = assessExit(EXIT, { restart: 'and was restarted' });
   await injectForMinute({ kind: 'pause', nodes: ['db'] }, () => (exit = monitor.reviewExit(exit)));
   expect([monitor.restarts, exit]).toMatchObject([0, { effect: 'weak' }]);
 });

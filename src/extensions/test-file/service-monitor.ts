@@ -7,7 +7,7 @@
 import { getOrCreate } from '../../base/get-or-create.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { waitUntil } from '../../base/timers.ts';
-import type { Exit, ExitEvent } from '../../cluster/exits/judge-exit.ts';
+import type { Exit, ExitEvent } from '../../cluster/exits/assess-exit.ts';
 import type { SystemEvent } from '../../cluster/system.ts';
 import type { Fault, FaultReport } from '../../nemesis/fault.ts';
 import type { Evidence, Obligation } from '../../runner/obligations/obligation.ts';
@@ -116,14 +116,14 @@ export class ServiceMonitor implements Injector {
     const { node: service } = exit;
     const { disturbances } = this.#options;
     const cause = disturbances.explain(service);
-    if (exit.type === 'excused-exit') return disturbances.judge(exit, cause);
+    if (exit.type === 'excused-exit') return disturbances.assess(exit, cause);
     this.#exits.set(service, exit);
     if (this.#down.has(service)) return exit;
     this.#onExit.get(service)?.();
-    if (this.#restarting.has(service)) return disturbances.judge(exit, RESTART);
-    const judged = disturbances.judge(exit, cause);
-    if (judged.type === 'excused-exit') this.#scheduleRestart(service);
-    return judged;
+    if (this.#restarting.has(service)) return disturbances.assess(exit, RESTART);
+    const assessed = disturbances.assess(exit, cause);
+    if (assessed.type === 'excused-exit') this.#scheduleRestart(service);
+    return assessed;
   }
 
   /** Resolves once the services that have exited run again. */
@@ -244,7 +244,7 @@ export class ServiceMonitor implements Injector {
     };
     if (await waitUntil(isOver, { intervalMs: 4 * POLL_MS, timeoutMs, isCancelled })) return;
     const status = { code: null, signal: null, ...readLog(service) };
-    const exit = disturbances.judge({ node: service, ...status, closedMs: timeoutMs }, cause);
+    const exit = disturbances.assess({ node: service, ...status, closedMs: timeoutMs }, cause);
     if (exit.type === 'exit') return this.#markDown(service, exit);
     this.#options.emit(exit);
     this.#scheduleRestart(service);

@@ -10,7 +10,7 @@ import type { Fault } from '../../nemesis/fault.ts';
 import { matchNodes } from '../../cluster/roles/scope.ts';
 import type { NodeInfo } from '../../cluster/target/node-info.ts';
 import type { System, SystemEvent } from '../../cluster/system.ts';
-import type { ExitEvent } from '../../cluster/exits/judge-exit.ts';
+import type { ExitEvent } from '../../cluster/exits/assess-exit.ts';
 import type { Target } from '../../cluster/target.ts';
 import { getSecret, getSpec, withSpec } from '../../cluster/target/target-spec.ts';
 import type { FailedPreflight } from '../../checkers/assertions/observations.ts';

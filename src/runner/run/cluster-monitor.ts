@@ -2,7 +2,7 @@
 import { formatSeconds } from '../../base/format.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import { redact } from '../../base/secrets.ts';
-import { type ExcusedExit, type ExitEvent, judgeExit } from '../../cluster/exits/judge-exit.ts';
+import { type ExcusedExit, type ExitEvent, assessExit } from '../../cluster/exits/assess-exit.ts';
 import type { MissingNode, Reaction, System, SystemEvent } from '../../cluster/system.ts';
 import type { Recorder } from '../../history/recorder.ts';
 import { countReportedChanges, LeaderPoll } from './leader-changes.ts';
@@ -114,7 +114,7 @@ export class ClusterMonitor {
   #recordExit(reported: ExitEvent, timeNs: number): void {
     const { node, lost } = reported;
     const { nemesis } = this.#run;
-    const exit = judgeExit(reported, {
+    const exit = assessExit(reported, {
       host:
         lost &&
         `because the host ${lost} became unreachable ${formatSeconds(timeNs, 1)} into the run`,

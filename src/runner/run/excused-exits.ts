@@ -6,7 +6,7 @@ import {
   formatStatus,
   quoteError,
 } from '../../cluster/exits/classify-exit.ts';
-import type { ExcusedExit } from '../../cluster/exits/judge-exit.ts';
+import type { ExcusedExit } from '../../cluster/exits/assess-exit.ts';
 import type { TimedExit } from './run-record.ts';
 
 export interface LostHost {

@@ -3,7 +3,7 @@ import type { Op } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import type { Session, System, SystemEvent } from '../../cluster/system.ts';
-import type { ExitEvent } from '../../cluster/exits/judge-exit.ts';
+import type { ExitEvent } from '../../cluster/exits/assess-exit.ts';
 import type { RuntimeOptions } from '../../cluster/runtime.ts';
 import type { Target } from '../../cluster/target.ts';
 import type { History, HistoryEvent } from '../../history/event.ts';

@@ -5,7 +5,7 @@ import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import type { StepCoverage } from '../../nemesis/step-coverage.ts';
 import type { FailedRead } from '../clients/final-reads.ts';
 import type { MissingNode, Reaction, SystemEvent } from '../../cluster/system.ts';
-import type { ExcusedExit, Exit } from '../../cluster/exits/judge-exit.ts';
+import type { ExcusedExit, Exit } from '../../cluster/exits/assess-exit.ts';
 import type { NotRecovered } from './await-serving.ts';
 import type { CoverageProgress } from './coverage.ts';
 import type { TourRecord } from './final-tour.ts';

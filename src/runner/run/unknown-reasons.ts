@@ -3,7 +3,7 @@ import { count, formatSeconds, joinList } from '../../base/format.ts';
 import { given } from '../../base/given.ts';
 import { isSilence } from '../../base/outcomes.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
-import { getEffect } from '../../cluster/exits/judge-exit.ts';
+import { getEffect } from '../../cluster/exits/assess-exit.ts';
 import { reportsPortInUse } from '../../cluster/port-in-use.ts';
 import type { Doubt } from '../obligations/finding.ts';
 import type { RunEvents, RunFacts } from './run-facts.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { type Circumstance, EXIT_TABLE, type Exit, judgeExit } from './judge-exit.ts';
+import { type Circumstance, EXIT_TABLE, type Exit, assessExit } from './assess-exit.ts';
 
 const exit = (status: number | string, ...log: string[]): Exit =>
   typeof status === 'number'
@@ -18,15 +18,15 @@ const EXITS = {
   SIGSEGV: exit(139),
 };
 
-function judge(sample: Exit, ...circumstances: Circumstance[]): string {
-  const event = judgeExit(sample, Object.fromEntries(circumstances.map((each) => [each, each])));
+function assess(sample: Exit, ...circumstances: Circumstance[]): string {
+  const event = assessExit(sample, Object.fromEntries(circumstances.map((each) => [each, each])));
   return event.type === 'exit' ? 'crash' : event.effect;
 }
 
 test('the effect of each exit in each circumstance', () => {
   const rows = (Object.keys(EXIT_TABLE) as Circumstance[]).map((row) => [
     row,
-    ...Object.values(EXITS).map((sample) => judge(sample, row)),
+    ...Object.values(EXITS).map((sample) => assess(sample, row)),
   ]);
   const lines = [['', ...Object.keys(EXITS)], ...rows].map((cells) =>
     cells
@@ -55,16 +55,16 @@ test('the effect of each exit in each circumstance', () => {
 });
 
 test('an exit without a circumstance is a crash', () => {
-  expect(new Set(Object.values(EXITS).map((sample) => judge(sample)))).toEqual(new Set(['crash']));
+  expect(new Set(Object.values(EXITS).map((sample) => assess(sample)))).toEqual(new Set(['crash']));
 });
 
 test('the first circumstance that excuses an exit decides', () => {
-  expect(judge(EXITS.one, 'restart', 'delay')).toBe('weak');
-  expect(judge(EXITS.one, 'declared', 'delay')).toBe('note');
-  expect(judge(EXITS.SIGKILL, 'membership', 'restart')).toBe('note');
+  expect(assess(EXITS.one, 'restart', 'delay')).toBe('weak');
+  expect(assess(EXITS.one, 'declared', 'delay')).toBe('note');
+  expect(assess(EXITS.SIGKILL, 'membership', 'restart')).toBe('note');
 });
 
-test('a circumstance remains when the exit is judged again after its end', () => {
-  const excused = judgeExit(EXITS.one, { dependency: 'during the restart of db' });
-  expect(judgeExit(excused, { dependency: undefined })).toEqual(excused);
+test('a circumstance remains when the exit is assessed again after its end', () => {
+  const excused = assessExit(EXITS.one, { dependency: 'during the restart of db' });
+  expect(assessExit(excused, { dependency: undefined })).toEqual(excused);
 });

@@ -50,7 +50,7 @@ export function getEffect(circumstance: Circumstance, exit: ExitStatus): Effect 
 }
 
 /** Adds circumstances to an exit, and returns the event that reports it. */
-export function judgeExit(exit: Exit, added: Circumstances): ExitEvent {
+export function assessExit(exit: Exit, added: Circumstances): ExitEvent {
   const applicable = Object.fromEntries(Object.entries(added).filter(([, text]) => text));
   const circumstances: Circumstances = { ...exit.circumstances, ...applicable };
   for (const row of Object.keys(EXIT_TABLE) as Circumstance[]) {
