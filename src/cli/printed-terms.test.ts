@@ -23,7 +23,7 @@ const PLAIN = new Set(
   `
   acknowledged after agrees all already also an and anomalies another answer any apart appended are artificial at
   attempted based be been before began begin between bounds but by came can change changes check checked checker checking
-  client clients come completed counter defaults deferred detected did does done down duplicates during each earlier elements end
+  client clients come completed counter default defaults deferred detected did does done down duplicates during each earlier elements end
   ended event events ever every everything explains failed final first for forbids found from fuzz had happen
   happened have help hermes hold hunt i6 i8 imply in into is it its keeps key keys kind last later left lie live longest max
   middle more ms must name near needs never new no node nodes none not nothing observations observed of older on one only
