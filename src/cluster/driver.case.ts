@@ -206,7 +206,7 @@ export function driverConforms(kind: ClusterKind): void {
           text: expect.stringContaining('n1 after it exited with code 3'),
         };
         await expect.poll(() => reactions.at(-1), POLL).toMatchObject(restart);
-        expect(events).toEqual([]);
+        expect(events).toMatchObject([{ ...exit, type: 'excused-exit', effect: 'note' }]);
       } else {
         await expect.poll(() => events, POLL).toMatchObject([exit]);
         expect((await member('n1')).state).toBe('down');
