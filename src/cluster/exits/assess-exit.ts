@@ -55,9 +55,9 @@ export function assessExit(exit: Exit, added: Circumstances): ExitEvent {
   const circumstances: Circumstances = { ...exit.circumstances, ...applicable };
   for (const row of Object.keys(EXIT_TABLE) as Circumstance[]) {
     const excuse = circumstances[row];
+    if (!excuse) continue;
     const effect = getEffect(row, exit);
-    if (excuse && effect !== 'crash')
-      return { ...exit, circumstances, type: 'excused-exit', excuse, effect };
+    if (effect !== 'crash') return { ...exit, circumstances, type: 'excused-exit', excuse, effect };
   }
   return { ...exit, circumstances, type: 'exit' };
 }
