@@ -73,6 +73,7 @@ function createTarget(
   protocol: Protocol,
 ): Target {
   const { mode, bugs, timing } = plan;
+  // The predecessor is a target of this store too, so its secret is the identity that the restarted replicas must keep.
   const identity = predecessor && (getSecret(predecessor) as unknown as ReplicaIdentity);
   const options = {
     protocol: plan.protocol,
