@@ -15,7 +15,7 @@ export const MAX_FRAME_BYTES = 16 * 1024 * 1024;
 export const HEADER_BYTES = 5;
 
 /** The kinds of link control frames. */
-export const LINK_KIND = { hello: 1, auth: 2, ping: 3, pong: 4, fragment: 5 } as const;
+export const LINK_KIND = { hello: 1, auth: 2, ping: 3, pong: 4, fragment: 5, intro: 6 } as const;
 
 /** Describes a system's message framing, so that the link proxy can find messages in a byte stream. */
 export interface FrameFormat {

@@ -3,7 +3,8 @@
  * cluster's secret, and PING and PONG show that the link is alive.
  *
  * The connecting side speaks first: HELLO →, ← HELLO, AUTH →, ← AUTH. The proof is an HMAC over `proofInput`. The
- * caller computes it, because this module does no cryptography.
+ * caller computes it, because this module does no cryptography. If both nonces begin with `INTRO_MARK`, each side then
+ * sends an INTRO.
  */
 import { Reader, Writer } from '../../base/bytes.ts';
 import type { NodeRef } from '../../base/operation.ts';
@@ -23,6 +24,9 @@ export interface Hello {
 export const NONCE_BYTES = 16;
 export const PROOF_BYTES = 32;
 
+/** A node announces in its nonce that it sends an INTRO, because older builds reject any further field of HELLO. */
+export const INTRO_MARK: Uint8Array = Uint8Array.from('intro1', (char) => char.charCodeAt(0));
+
 /** The version of the link protocol. Peers with a different version are rejected. */
 const LINK_VERSION = 1;
 const MAX_CLUSTER_CHARS = 128;
@@ -35,6 +39,11 @@ export function helloFrame(hello: Hello): Uint8Array {
 
 export function authFrame(proof: Uint8Array): Uint8Array {
   return frame(LINK_KIND.auth, (w) => w.bytes(proof));
+}
+
+/** Encodes an INTRO frame, whose whole payload is the text. */
+export function introFrame(text: string): Uint8Array {
+  return frame(LINK_KIND.intro, (w) => w.raw(new TextEncoder().encode(text)));
 }
 
 /** Encodes a PING frame. `sent` is the sender's time in microseconds, which the PONG echoes. */

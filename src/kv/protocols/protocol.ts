@@ -7,7 +7,7 @@
 import type { Reader, Writer } from '../../base/bytes.ts';
 import type { KeyLike } from '../../base/key-view.ts';
 import type { Mode } from '../../base/mode.ts';
-import type { OpName } from '../../base/operation.ts';
+import type { NodeId, OpName } from '../../base/operation.ts';
 import type { BugInfo } from './bug-info.ts';
 import type { InPlaceInputs, InPlaceReads } from './in-place.ts';
 import type { ListedTable } from './listing.ts';
@@ -78,6 +78,16 @@ export interface MembershipCommands {
   readonly mend?: string;
 }
 
+/** What a node's recovered log shows about its cluster, whatever the configuration with which it booted. */
+export interface MemberEvidence {
+  /** The initial members, if the log records them. */
+  readonly initial?: readonly NodeId[];
+  /** The latest members, if the log records a membership change. */
+  readonly current?: readonly NodeId[];
+  /** Whether another node appears in the log. */
+  readonly hasPeers?: boolean;
+}
+
 /**
  * A replication protocol: its state machine, its codecs and the metadata that hosts and tools need.
  *
@@ -142,6 +152,8 @@ export interface Protocol<S = any, M = any, R = any, A = any, G = any> {
   readonly healthyDiskCommand?: A;
   /** The membership commands, or undefined if membership is static. */
   readonly members?: MembershipCommands;
+  /** Inspects a state that has just booted. A protocol whose `init` rejects a log of other members omits this. */
+  recallMembers?(s: S): MemberEvidence;
   /** One help line for each `HERMES …` admin command. */
   readonly adminHelp?: readonly string[];
   /** Parses the arguments of an admin command. Returns undefined for an unknown command. */

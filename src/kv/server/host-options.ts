@@ -18,8 +18,8 @@ export interface HostOptions {
   readonly listener?: EarlyListener | undefined;
   readonly peerListen: HostPort | undefined;
   readonly peers: ReadonlyMap<NodeId, HostPort>;
-  /** The initial members of the cluster. The default is this node and its peers. */
-  readonly acceptors?: readonly NodeId[];
+  /** The initial members of the cluster. The default is those in the data directory, or this node and its peers. */
+  readonly acceptors?: readonly NodeId[] | undefined;
   readonly dataDir: string;
   /** The storage for log records. The default is a file in the data directory. */
   readonly records?: ReplicaLog | undefined;
@@ -41,6 +41,6 @@ export interface HostOptions {
   readonly traceName?: string;
   /** Whether `HERMES FAULT …` may inject clock and disk faults. The default is false. */
   readonly faultPoints?: boolean;
-  /** Called when the host cannot continue because its disk has failed. */
+  /** Called when the host cannot continue because its disk has failed or, with a `UserError`, a peer has rejected it. */
   readonly onFatal: (error: Error) => void;
 }

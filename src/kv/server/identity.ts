@@ -18,6 +18,8 @@ import { LOG, changeFile, createDurableDirectory, syncDirectory } from './file-l
 
 const FILE = 'incarnation';
 const LOCK = 'lock';
+/** See `cluster-file.ts`. */
+export const CLUSTER_FILE = 'cluster';
 
 /** Creates the data directory. Throws a `UserError` if it cannot be created or is not writable. */
 export async function createDataDirectory(dir: string): Promise<void> {
@@ -79,18 +81,23 @@ export async function nextIncarnation(
   return storeIncarnation(dir, owner, Math.max((storedIncarnation ?? 0) + 1, Math.floor(wallMs)));
 }
 
-/** Stores an incarnation atomically (write, fsync, rename, fsync the directory) and returns it. */
+/** Stores an incarnation and returns it. */
 export async function storeIncarnation(
   dir: string,
   owner: Owner,
   incarnation: number,
 ): Promise<number> {
-  const tempPath = join(dir, `${FILE}.new`);
   const text = `${incarnation} ${nodeName(owner.id)} ${owner.cluster} ${owner.protocol}/${FORMAT}\n`;
-  await changeFile(tempPath, 'w', (file) => file.writeFile(text));
-  await rename(tempPath, join(dir, FILE));
-  await syncDirectory(dir);
+  await replaceFile(dir, FILE, text);
   return incarnation;
+}
+
+/** Replaces a file atomically: write, fsync, rename, and fsync the directory. */
+export async function replaceFile(dir: string, name: string, text: string): Promise<void> {
+  const tempPath = join(dir, `${name}.new`);
+  await changeFile(tempPath, 'w', (file) => file.writeFile(text));
+  await rename(tempPath, join(dir, name));
+  await syncDirectory(dir);
 }
 
 /**
@@ -98,8 +105,7 @@ export async function storeIncarnation(
  * command can be retried.
  */
 export async function undoFirstBoot(dir: string): Promise<void> {
-  await rm(join(dir, FILE), { force: true });
-  await rm(join(dir, LOG), { force: true });
+  for (const name of [CLUSTER_FILE, FILE, LOG]) await rm(join(dir, name), { force: true });
 }
 
 async function readIncarnation(dir: string, owner: Owner): Promise<number | undefined> {

@@ -23,7 +23,7 @@ import type { ClientRequest } from './client-request.ts';
 import type { HostEffects } from './host-effects.ts';
 
 type MachineInput = Input<unknown, unknown>;
-type QueuedInput = Exclude<MachineInput, { kind: 'request' }> | ClientRequest;
+export type QueuedInput = Exclude<MachineInput, { kind: 'request' }> | ClientRequest;
 
 /** An input whose message is overwritten by one frame after another. */
 interface ReusableInput {

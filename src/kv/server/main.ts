@@ -98,6 +98,10 @@ async function serve(
   });
   const stopReason = await Promise.race([stopRequested, fatalError.promise]).catch(
     (error: unknown) => {
+      if (error instanceof UserError) {
+        log.error('stopped', { reason: error.message });
+        throw error;
+      }
       // After a disk failure, the replica must not write or acknowledge anything more.
       log.error('disk failed', { error: (error as Error).message });
       // The process must exit even if something is still waiting for the disk.

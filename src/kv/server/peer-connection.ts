@@ -1,11 +1,12 @@
 /**
- * One TCP connection between two replicas: a HELLO and AUTH handshake, followed by frames in both directions and PING
- * and PONG. It reports when it is up and when it closes. `peer-links.ts` decides which side dials and which of several
- * connections is used.
+ * One TCP connection between two replicas: a HELLO, AUTH and INTRO handshake, followed by frames in both directions and
+ * PING and PONG. It reports when it is up and when it closes. `peer-links.ts` decides which side dials and which of
+ * several connections is used.
  */
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
-import type { Socket } from 'node:net';
+import { Socket } from 'node:net';
 import { Reader, type Writer } from '../../base/bytes.ts';
+import { utf8Text } from '../../base/encodings.ts';
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeRef } from '../../base/operation.ts';
 import {
@@ -18,6 +19,8 @@ import {
   authFrame,
   type Hello,
   helloFrame,
+  INTRO_MARK,
+  introFrame,
   NONCE_BYTES,
   pingFrame,
   pongFrame,
@@ -45,7 +48,11 @@ export interface LinkIdentity {
 export interface ConnectionEvents {
   /** Handles a HELLO from this cluster. Returns the reason for rejecting the connection, or undefined to accept it. */
   hello(connection: PeerConnection, from: NodeRef): Rejection | undefined;
-  /** Called when both sides have proved that they know the secret. */
+  /** Returns the text of the INTRO for an authenticated peer. */
+  introduce(to: NodeRef): string;
+  /** Handles an authenticated peer, and its INTRO unless its build sends none. Returns the reason for rejecting it. */
+  admit(from: NodeRef, introduction: string | undefined): string | undefined;
+  /** Called when the handshake is complete. */
   up(connection: PeerConnection): void;
   /** Delivers a protocol message. Returns false if it cannot be decoded. */
   frame(from: NodeRef, kind: number, bytes: Uint8Array, start: number, end: number): boolean;
@@ -73,6 +80,10 @@ const ACCEPTS_FRAGMENTS = 2 ** 52;
 
 export class PeerConnection {
   readonly side: Side;
+  /** The peer's address, which a destroyed socket no longer reports. */
+  readonly remote: string;
+  /** The error of the socket, if that closed the connection. */
+  error: string | undefined;
   readonly #queue = new SendQueue();
   readonly retransmissions = new RetransmissionFilter(this.#queue);
   readonly #fragments = new Reassembler();
@@ -85,7 +96,7 @@ export class PeerConnection {
   readonly #localHello: Hello;
   readonly #reader: FrameReader;
   #remoteHello: Hello | undefined;
-  #state: 'hello' | 'auth' | 'up' | 'closed' = 'hello';
+  #state: 'hello' | 'auth' | 'intro' | 'up' | 'closed' = 'hello';
   #fault: string | undefined;
   /**
    * The time at which data was last received, in ms on the `performance.now` clock, which clock faults do not affect.
@@ -100,6 +111,10 @@ export class PeerConnection {
     identity: LinkIdentity,
     events: ConnectionEvents,
   ) {
+    this.remote =
+      source instanceof Socket
+        ? `${source.remoteAddress ?? '?'}:${source.remotePort ?? '?'}`
+        : `${source.host}:${source.port}`;
     this.#channel = new Channel(source, (chunk) => this.#data(chunk));
     const socket = (this.#socket = this.#channel.socket);
     this.side = side;
@@ -108,14 +123,17 @@ export class PeerConnection {
     this.#localHello = {
       cluster: identity.cluster,
       from: identity.self,
-      nonce: randomBytes(NONCE_BYTES),
+      nonce: Buffer.concat([INTRO_MARK, randomBytes(NONCE_BYTES - INTRO_MARK.length)]),
       settings: identity.settings,
     };
     this.#reader = new FrameReader((kind, bytes, start, end) => {
       if (kind >= PROTOCOL_KIND && this.#state === 'up') this.#onMessage(kind, bytes, start, end);
       else this.#frame(kind, bytes, start, end);
     }, HANDSHAKE_BYTES);
-    socket.on('error', () => this.close());
+    socket.on('error', (error: NodeJS.ErrnoException) => {
+      this.error = error.code;
+      this.close();
+    });
     socket.on('close', () => this.close());
     if (side === 'dialler')
       socket.on('connect', () => void socket.write(helloFrame(this.#localHello)));
@@ -128,10 +146,6 @@ export class PeerConnection {
 
   get isUp(): boolean {
     return this.#state === 'up';
-  }
-
-  get remote(): string {
-    return `${this.#socket.remoteAddress ?? '?'}:${this.#socket.remotePort ?? '?'}`;
   }
 
   send(bytes: Uint8Array): void {
@@ -199,6 +213,9 @@ export class PeerConnection {
         return this.#onHello(kind === LINK_KIND.hello ? readHello(bytes, start, end) : undefined);
       case 'auth':
         return this.#onAuth(kind === LINK_KIND.auth ? readAuth(bytes, start, end) : undefined);
+      case 'intro':
+        if (kind !== LINK_KIND.intro) return this.#fail('invalid handshake: expected INTRO');
+        return this.#admit(utf8Text(bytes.subarray(start, end)));
       case 'up':
         return this.#onFrame(kind, bytes, start, end);
       case 'closed':
@@ -232,6 +249,15 @@ export class PeerConnection {
     // The settings are compared last, so that they are authenticated and both sides report a difference.
     if (hello.settings !== this.#localHello.settings)
       return this.#fail(describeMismatch(this.#localHello, hello));
+    if (!INTRO_MARK.every((byte, i) => hello.nonce[i] === byte)) return this.#admit(undefined);
+    this.#state = 'intro';
+    this.send(introFrame(this.#events.introduce(hello.from)));
+  }
+
+  #admit(introduction: string | undefined): void {
+    const hello = this.#remoteHello as Hello;
+    const problem = this.#events.admit(hello.from, introduction);
+    if (problem !== undefined) return this.#fail(problem);
     this.#state = 'up';
     this.#reader.limit(MAX_FRAME_BYTES);
     const { frames } = this.#events;

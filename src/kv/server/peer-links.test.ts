@@ -14,6 +14,7 @@ import { eventually } from './replicas.case.ts';
 
 const SECRET = Buffer.from('word');
 const NOWHERE = { host: '127.0.0.1', port: 1 };
+const ADMIT_ALL = { introduce: () => '', admit: () => undefined };
 
 let links: PeerLinks;
 let lines: string[];
@@ -24,6 +25,7 @@ beforeEach(async () => {
   const [port] = await freePorts('127.0.0.1', 1);
   links = new PeerLinks({
     identity: { cluster: 'c', self: { id: 0, inc: 1 }, secret: SECRET },
+    admission: ADMIT_ALL,
     listen: { host: '127.0.0.1', port: port as number },
     peers: new Map([[1, NOWHERE]]),
     timeScale: 1,
@@ -61,6 +63,7 @@ async function peer(
     'dialler',
     { cluster: 'c', self: { id, inc }, secret: SECRET },
     {
+      ...ADMIT_ALL,
       hello: () => undefined,
       up: () => up.resolve(),
       frame: (_from, _kind, bytes, start, end) => got.push(latin1Text(bytes, start, end)) > 0,

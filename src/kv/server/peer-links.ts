@@ -14,6 +14,7 @@ import { MAX_NODES, nodeName } from '../../base/node-name.ts';
 import type { NodeId, NodeRef } from '../../base/operation.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Side } from '../../cluster/wire/link-control.ts';
+import type { Admission } from './admission.ts';
 import { afterRead } from './after-read.ts';
 import { listenOn, type HostPort } from './listen.ts';
 import type { Log } from './log.ts';
@@ -27,6 +28,8 @@ import { MAX_MESSAGE_BYTES } from './fragments.ts';
 
 /** The link timeouts in ms, before scaling. */
 export const LINK_TIMING = { pingMs: 100, silenceMs: 400, redialMs: 250, tryMs: 2000 } as const;
+/** A configured peer is logged as unreachable after this time without a link, in ms before scaling. */
+const UNREACHABLE_MS = 3000;
 /** A run of frames ends at this size, because it is dropped as a whole if a peer's buffer is full. */
 const MAX_RUN_BYTES = 16 * 1024;
 /** The maximum number of unauthenticated connections. */
@@ -34,6 +37,7 @@ const MAX_UNAUTHENTICATED = 256;
 
 export interface PeerLinksOptions {
   readonly identity: LinkIdentity;
+  readonly admission: Pick<Admission, 'introduce' | 'admit'>;
   readonly listen: HostPort | undefined;
   /** The addresses of the other nodes by id. A node with a higher id may dial in without being listed. */
   readonly peers: ReadonlyMap<NodeId, HostPort>;
@@ -58,6 +62,10 @@ interface Link {
   claimed: PeerConnection | undefined;
   redial: NodeJS.Timeout | undefined;
   upMs: number;
+  /** The time since which the link has been down, or undefined once that has been logged. */
+  downMs: number | undefined;
+  /** The reason why the latest attempt failed. */
+  problem: string | undefined;
   /** The highest authenticated incarnation of the peer. */
   inc: number;
 }
@@ -71,8 +79,17 @@ function newLink(id: NodeId, address: HostPort | undefined): Link {
     claimed: undefined,
     redial: undefined,
     upMs: -Infinity,
+    downMs: performance.now(),
+    problem: undefined,
     inc: 0,
   };
+}
+
+function describeClosure({ error, peer, side }: PeerConnection): string {
+  if (error !== undefined && error !== 'ECONNRESET') return error;
+  return side === 'dialler' && peer === undefined
+    ? 'it closed the connection; check that this is its peer port, and that it has the same --cluster'
+    : 'the connection was closed; its log may say why';
 }
 
 export interface LinkCounters {
@@ -227,8 +244,12 @@ export class PeerLinks {
   #supervise(): void {
     if (this.#closed) return;
     const silenceCutoffMs = performance.now() - LINK_TIMING.silenceMs * this.#options.timeScale;
-    for (const { connection, id } of this.#links.values()) {
-      if (connection === undefined) continue;
+    for (const link of this.#links.values()) {
+      const { connection, id } = link;
+      if (connection === undefined) {
+        this.#logIfUnreachable(link);
+        continue;
+      }
       if (connection.lastReceivedMs >= silenceCutoffMs) {
         connection.ping(LINK_TIMING.pingMs * this.#options.timeScale);
         continue;
@@ -236,6 +257,20 @@ export class PeerLinks {
       this.#options.log.debug('link silent', { peer: nodeName(id) });
       connection.close();
     }
+  }
+
+  #logIfUnreachable(link: Link): void {
+    const { id, address, downMs, problem } = link;
+    const { timeScale, log } = this.#options;
+    if (address === undefined || downMs === undefined) return;
+    if (performance.now() - downMs < UNREACHABLE_MS * timeScale) return;
+    link.downMs = undefined;
+    const isDialled = id < this.#identity.self.id;
+    log.warn('peer unreachable', {
+      peer: nodeName(id),
+      ...(isDialled && { address: `${address.host}:${address.port}` }),
+      reason: problem ?? (isDialled ? 'no response' : 'it has not connected to this replica'),
+    });
   }
 
   #accept(socket: Socket): void {
@@ -258,9 +293,16 @@ export class PeerLinks {
     side: Side,
     attempts: Set<PeerConnection>,
     hello: ConnectionEvents['hello'],
+    dialled?: Link,
   ): void {
+    let hasExpired = false;
     const connection = new PeerConnection(source, side, this.#identity, {
       hello,
+      introduce: ({ id }) => this.#options.admission.introduce(id),
+      // A repeated first incarnation is an earlier one too, but it must learn why it is rejected.
+      admit: (from, introduction) =>
+        this.#options.admission.admit(this.#identity.self, from, introduction) ??
+        this.#checkIncarnation(from),
       up: (current) => {
         clearTimeout(expiry);
         attempts.delete(current);
@@ -279,29 +321,29 @@ export class PeerLinks {
       closed: (current, fault) => {
         clearTimeout(expiry);
         attempts.delete(current);
+        const link = dialled ?? (current.peer && this.#links.get(current.peer.id));
+        if (link !== undefined)
+          link.problem = fault ?? (hasExpired ? 'no response' : describeClosure(current));
         this.#onClosed(current, fault);
       },
     });
     attempts.add(connection);
-    const expiry = setTimeout(
-      () => connection.close(),
-      LINK_TIMING.tryMs * this.#options.timeScale,
-    );
+    const expiry = setTimeout(() => {
+      hasExpired = true;
+      connection.close();
+    }, LINK_TIMING.tryMs * this.#options.timeScale);
   }
 
   #checkInbound(from: NodeRef): Rejection | undefined {
     if (from.id <= this.#identity.self.id || from.id >= MAX_NODES)
       return { why: `${nodeName(from.id)} is not allowed to dial this node`, fault: true };
-    const link = this.#links.get(from.id);
-    return link && this.#checkIncarnation(link, from);
+    return undefined;
   }
 
-  #checkIncarnation(link: Link, from: NodeRef): Rejection | undefined {
-    return from.inc < link.inc
-      ? {
-          why: `an earlier incarnation of ${nodeName(from.id)} (${from.inc} < ${link.inc})`,
-          fault: true,
-        }
+  #checkIncarnation({ id, inc }: NodeRef): string | undefined {
+    const latest = this.#links.get(id)?.inc ?? 0;
+    return inc < latest
+      ? `an earlier incarnation of ${nodeName(id)} (${inc} < ${latest})`
       : undefined;
   }
 
@@ -315,9 +357,9 @@ export class PeerLinks {
       LINK_TIMING.redialMs * this.#options.timeScale * (0.75 + Math.random() / 2);
     link.redial = setTimeout(() => this.#dial(link), redialDelayMs);
     if (link.claimed !== undefined) return;
-    this.#handshake(address, 'dialler', link.attempts, (current, from) =>
-      this.#checkOutbound(link, current, from),
-    );
+    const hello: ConnectionEvents['hello'] = (current, from) =>
+      this.#checkOutbound(link, current, from);
+    this.#handshake(address, 'dialler', link.attempts, hello, link);
   }
 
   #checkOutbound(link: Link, current: PeerConnection, from: NodeRef): Rejection | undefined {
@@ -326,8 +368,6 @@ export class PeerLinks {
         why: `found ${nodeName(from.id)} at the address of ${nodeName(link.id)}`,
         fault: true,
       };
-    const staleIncarnation = this.#checkIncarnation(link, from);
-    if (staleIncarnation !== undefined) return staleIncarnation;
     if (link.claimed !== undefined || link.connection !== undefined)
       return { why: 'another attempt connected first', fault: false };
     link.claimed = current;
@@ -345,6 +385,9 @@ export class PeerLinks {
     link.upMs = performance.now();
     const peer = connection.peer as NodeRef;
     link.inc = peer.inc;
+    if (link.downMs === undefined)
+      this.#options.log.info('peer reachable', { peer: nodeName(peer.id) });
+    link.downMs = link.upMs;
     this.counters.linksMade++;
     previousConnection?.close();
     this.#options.log.debug('link up', { peer: nodeName(peer.id), incarnation: peer.inc });
@@ -362,6 +405,7 @@ export class PeerLinks {
     if (link?.claimed === connection) link.claimed = undefined;
     if (link?.connection !== connection) return;
     link.connection = undefined;
+    link.downMs = performance.now();
     if (fault === undefined) this.#options.log.debug('link down', { peer: nodeName(link.id) });
     // Redial immediately, unless the link failed right after it was established.
     const redialMs = LINK_TIMING.redialMs * this.#options.timeScale;

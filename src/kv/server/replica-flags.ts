@@ -14,7 +14,7 @@ export const REPLICA_FLAGS: readonly ReplicaFlag[] = [
   valueFlag(
     'acceptors',
     '1,2,…',
-    "ids of the cluster's initial members, which vote on views (default: this replica and its peers)",
+    "ids of the cluster's initial members, which its first start stores (default: this replica and its peers)",
   ),
   valueFlag('data', 'DIR', 'data directory for the identity and log of this replica'),
   { name: 'bootstrap', about: 'first start of a new cluster; requires an empty data directory' },

@@ -6,7 +6,7 @@ import { getRandomValues } from 'node:crypto';
 import { join } from 'node:path';
 import { Clock } from '../../base/clock.ts';
 import { nodeName } from '../../base/node-name.ts';
-import type { NodeName, NodeRef } from '../../base/operation.ts';
+import type { NodeId, NodeName, NodeRef } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { ListedTable } from '../protocols/listing.ts';
 import type { Config } from '../protocols/machine.ts';
@@ -16,21 +16,25 @@ import { nodeStatus } from '../protocols/status.ts';
 import { seedKeyTables } from '../table/key-table.ts';
 import type { Reply } from '../../cluster/wire/resp.ts';
 import { AdminCommands } from './admin-commands.ts';
+import { Admission } from './admission.ts';
 import type { Replica } from './host-command.ts';
 import { handleHostCommand } from './client-commands.ts';
 import { drawCursorBase } from './client-scan.ts';
 import { ClientServer } from './client-server.ts';
 import type { ClientSession } from './client-session.ts';
+import type { ClusterRecord } from './cluster-file.ts';
 import { DiskProbe } from './disk-probe.ts';
 import { FaultPoints } from './fault-points.ts';
 import { FIRST_INCARNATION, type Owner, storeIncarnation } from './identity.ts';
 import { HostEffects } from './host-effects.ts';
 import type { HostOptions } from './host-options.ts';
+import { listConfiguredNodes } from './initial-members.ts';
+import { InputGate } from './input-gate.ts';
 import type { Log, Verbosity } from './log.ts';
 import { MachineCodec } from './machine-codec.ts';
 import { MachineLoop } from './machine-loop.ts';
 import { MemoryLimit } from './memory-limit.ts';
-import { PeerLinks } from './peer-links.ts';
+import { LINK_TIMING, PeerLinks } from './peer-links.ts';
 import { ReplicaTrace } from './replica-trace.ts';
 import { MAX_QUEUED_BYTES } from './send-queue.ts';
 import { ProcessStatus, type ReplicaStatus } from './status.ts';
@@ -38,6 +42,8 @@ import { Storage } from './storage.ts';
 
 /** Building the status takes longer than a `PING`, so a replica that holds the data checks again only after this time. */
 const LOADING_CHECK_MS = 50;
+/** A running peer connects within this time, in ms before scaling. */
+const PEER_WAIT_MS = 4 * LINK_TIMING.redialMs;
 
 export class ReplicaHost implements Replica {
   cursorBase = 0;
@@ -50,6 +56,9 @@ export class ReplicaHost implements Replica {
    */
   readonly #clock = new Clock(() => performance.now() * 1000, 0, Date.now);
   readonly #faults: FaultPoints | undefined;
+  readonly #admission: Admission;
+  /** Holds the clients' requests while a peer may still reject this replica. */
+  readonly #gate = new InputGate((input) => this.#loop.enqueue(input));
   readonly #links: PeerLinks;
   readonly #clients: ClientServer;
   readonly #process = new ProcessStatus();
@@ -64,9 +73,13 @@ export class ReplicaHost implements Replica {
   #diskError: Error | undefined;
   #self: NodeRef;
 
-  private constructor(options: HostOptions) {
+  private constructor(options: HostOptions, stored: ClusterRecord | undefined) {
     const { protocol, log, cluster, self, secret } = options;
-    const config = toConfig(options);
+    this.#admission = new Admission(options, stored, {
+      onRejected: (error) => this.#onRejected(error),
+      gate: this.#gate,
+    });
+    const config = toConfig(options, this.#admission.initialMembers);
     this.#options = options;
     this.#protocol = protocol;
     this.#codec = new MachineCodec(protocol);
@@ -75,6 +88,7 @@ export class ReplicaHost implements Replica {
     this.#faults = options.faultPoints === true ? this.#faultPoints() : undefined;
     this.#links = new PeerLinks({
       identity: { cluster, self, secret, settings: protocol.sharedSettings?.(config) },
+      admission: this.#admission,
       listen: options.peerListen,
       peers: options.peers,
       timeScale: options.timeScale,
@@ -92,8 +106,8 @@ export class ReplicaHost implements Replica {
     );
     this.#clients = new ClientServer({
       memoryLimit: this.#memory,
-      onRequest: (request) => this.#loop.enqueue(request),
-      onGone: (id) => this.#loop.enqueue({ kind: 'gone', id }),
+      onRequest: (request) => this.#gate.submit(request),
+      onGone: (id) => this.#gate.submit({ kind: 'gone', id }),
       handleHostCommand: (session, name, args) => handleHostCommand(this, session, name, args),
       wake: () => this.#loop.wake(),
       isKeyIdle: (key) => protocol.isKeyIdle?.(this.#loop.state, key) === true,
@@ -136,7 +150,7 @@ export class ReplicaHost implements Replica {
   static async start(options: HostOptions): Promise<ReplicaHost> {
     const [k0 = 0, k1 = 0] = getRandomValues(new Int32Array(2));
     seedKeyTables(k0, k1);
-    const host = new ReplicaHost(options);
+    const host = new ReplicaHost(options, await Admission.read(options));
     try {
       await host.#open();
     } catch (error) {
@@ -149,11 +163,12 @@ export class ReplicaHost implements Replica {
   /** Stops listening, closes all connections and syncs the log. */
   async stop(): Promise<void> {
     this.#loop.stop();
+    this.#gate.discard();
     this.#faults?.close();
     this.#process.close();
     this.#memory.stop();
     this.#endTrace();
-    await Promise.all([this.#links.close(), this.#clients.close()]);
+    await Promise.all([this.#links.close(), this.#clients.close(), this.#admission.close()]);
     // The storage is absent if the log could not be opened.
     await (this.#storage as Storage | undefined)?.close();
   }
@@ -286,12 +301,15 @@ export class ReplicaHost implements Replica {
     if (cutBytes > 0) this.#log.warn('truncated a torn log tail', { bytes: cutBytes });
     if (this.#options.tracePath !== undefined) this.#openTrace(this.#options.tracePath);
     this.#boot(records);
+    const evidence = this.#protocol.recallMembers?.(this.#loop.state) ?? {};
+    await this.#admission.open(records.length === 0 ? undefined : evidence);
     this.#memory.start();
     // Links are opened last so that no message is sent before everything else has started.
     if (listen !== undefined) await this.#clients.listen(listen);
     if (socket !== undefined) await this.#clients.listenOnSocket(socket, listener);
     if (this.#self.inc === FIRST_INCARNATION) await this.#endFirstBoot();
     await this.#links.open();
+    this.#gate.openAfter(PEER_WAIT_MS * this.#options.timeScale);
   }
 
   /** Stores this node's identity once its first record is durable (see `identity.ts`). */
@@ -362,6 +380,13 @@ export class ReplicaHost implements Replica {
     );
   }
 
+  #onRejected(error: UserError): void {
+    if (this.#loop.phase === 'stopped') return;
+    this.#loop.stop();
+    // The handshake that is in progress must end first, so that the peer receives this replica's introduction.
+    setImmediate(() => void this.stop().finally(() => this.#options.onFatal(error)));
+  }
+
   #onReborn(): void {
     if (this.#loop.phase !== 'running') return;
     this.#loop.phase = 'reborn';
@@ -399,15 +424,15 @@ export class ReplicaHost implements Replica {
   }
 }
 
-function toConfig(options: HostOptions): Config {
+function toConfig(options: HostOptions, initialMembers: readonly NodeId[]): Config {
   // A log that filled the memory would never be compacted, because a full replica admits no more writes.
   const compactBytes = Math.ceil((options.maxMemoryBytes ?? 0) / 5);
   const limitsLog = compactBytes > 0 && 'compactBytes' in options.protocol.options;
   const probesDisk = options.protocol.healthyDiskCommand !== undefined;
   return {
     self: options.self.id,
-    members: [options.self.id, ...options.peers.keys()].toSorted((a, b) => a - b),
-    ...(options.acceptors && { acceptors: options.acceptors }),
+    members: options.protocol.members === undefined ? initialMembers : listConfiguredNodes(options),
+    acceptors: initialMembers,
     timing: scaledTiming(options.protocol, options.timeScale),
     options: {
       ...(limitsLog && { compactBytes }),

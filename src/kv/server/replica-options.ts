@@ -135,7 +135,10 @@ function buildOptions(
     socket: values.get('socket'),
     peerListen,
     peers,
-    acceptors: parseAcceptors(values.get('acceptors'), [id, ...peers.keys()]),
+    acceptors: parseAcceptors(
+      values.get('acceptors'),
+      isOn(values, 'bootstrap') ? [id, ...peers.keys()] : undefined,
+    ),
     dataDir: required(values, 'data'),
     bootstrap: isOn(values, 'bootstrap'),
     dropRoot: isOn(values, 'drop-root'),
@@ -226,11 +229,15 @@ function parsePeers(text: string, self: NodeId): Map<NodeId, HostPort> {
   return peers;
 }
 
-function parseAcceptors(text: string | undefined, known: readonly NodeId[]): NodeId[] {
-  const ids =
-    text === undefined ? known : splitList(text).map((word) => parseNodeId(word, '--acceptors'));
+/** @param known The nodes that have an address, if all need one. After the first start, some may no longer exist. */
+function parseAcceptors(
+  text: string | undefined,
+  known: readonly NodeId[] | undefined,
+): NodeId[] | undefined {
+  if (text === undefined) return undefined;
+  const ids = splitList(text).map((word) => parseNodeId(word, '--acceptors'));
   if (ids.length === 0) throw new UserError('--acceptors requires at least one replica id');
-  const unknownId = ids.find((id) => !known.includes(id));
+  const unknownId = ids.find((id) => known?.includes(id) === false);
   if (unknownId !== undefined)
     throw new UserError(
       `--acceptors lists ${nodeName(unknownId)}, which is neither this replica nor in --peers`,

@@ -35,6 +35,11 @@ export const abd: Protocol<AbdState, AbdMessage, AbdRecord, never, AbdGhost> = {
   survives: { data: 'disk', clocks: 'free' },
   converges: false,
   hasLeader: false,
+  recallMembers({ config, store }) {
+    for (const [, { ts }] of store)
+      if (ts.v > 0 && ts.node !== config.self) return { hasPeers: true };
+    return {};
+  },
   bugs: ABD_BUGS,
   show: formatAbdMessage,
   explainViolation: (invariant) => ABD_EXPLANATIONS[invariant],

@@ -37,6 +37,7 @@ export const gryff: Protocol<GryffState, GryffMessage, GryffRecord, never, Gryff
   operations: epaxos.operations,
   modes: abd.modes,
   survives: abd.survives,
+  recallMembers: (s) => abd.recallMembers!(s),
   converges: false,
   hasLeader: false,
   bugs: GRYFF_BUGS,

@@ -2,6 +2,7 @@
  * The properties shared by protocols that use the reliable membership service: a combined message codec, the acceptor
  * log and the admin commands.
  */
+import { listMemberIds } from '../membership.ts';
 import { FIRST_FRAME } from '../message-codec.ts';
 import type { MessageCodec, Protocol } from '../protocol.ts';
 import {
@@ -12,10 +13,15 @@ import {
 } from './codec.ts';
 import { type MembershipMessage, formatMembershipMessage } from './messages.ts';
 import { formatNotice, isWarning } from './notice.ts';
-import type { MembershipCommand } from './state.ts';
+import type { MembershipCommand, MembershipState } from './state.ts';
 
 type Shared<M> = Pick<
-  Protocol<never, M | MembershipMessage, AcceptorRecord, MembershipCommand>,
+  Protocol<
+    { readonly membership: MembershipState },
+    M | MembershipMessage,
+    AcceptorRecord,
+    MembershipCommand
+  >,
   | 'messages'
   | 'records'
   | 'notice'
@@ -23,6 +29,7 @@ type Shared<M> = Pick<
   | 'show'
   | 'admin'
   | 'members'
+  | 'recallMembers'
   | 'adminHelp'
   | 'firstUrgentKind'
 >;
@@ -58,6 +65,10 @@ export function withMembership<M extends { readonly kind: string }>(
       return f === 'join' || f === 'leave' || f === 'mend' ? { f } : undefined;
     },
     members: { join: 'JOIN', leave: 'LEAVE', mend: 'MEND' },
+    recallMembers: ({ membership: { acceptors, chosen } }) => ({
+      initial: acceptors,
+      ...(chosen.epoch > 0 && { current: listMemberIds(chosen) }),
+    }),
     adminHelp: [
       'HERMES JOIN         rejoin after HERMES LEAVE; returns when this replica is serving',
       'HERMES LEAVE        leave the view and stay out; returns when a view without this replica is chosen',

@@ -10,11 +10,15 @@ export function nextBallot(ballot: number, self: NodeId): number {
   return (Math.floor(ballot / BALLOTS_PER_ROUND) + 1) * BALLOTS_PER_ROUND + self;
 }
 
+export function getBallotOwner(ballot: number): NodeId {
+  return ballot % BALLOTS_PER_ROUND;
+}
+
 /** Formats a ballot, for example `2.n1` for round 2 of n1. */
 export function printBallot(ballot: number): string {
   return ballot === 0
     ? '0'
-    : `${Math.floor(ballot / BALLOTS_PER_ROUND)}.n${(ballot % BALLOTS_PER_ROUND) + 1}`;
+    : `${Math.floor(ballot / BALLOTS_PER_ROUND)}.n${getBallotOwner(ballot) + 1}`;
 }
 
 /**

@@ -13,6 +13,7 @@ import {
   COMPACT_RATIO,
   CONFIRMED_READS,
   LOCAL_READS,
+  recallMembers,
   LOG_PROTOCOL,
   LOG_TRANSCRIPT_OMISSIONS,
   transcriptLines,
@@ -29,7 +30,7 @@ import {
   formatPaxosMessage,
 } from './messages.ts';
 import type { PaxosState } from './state.ts';
-import { printBallot } from './ballot.ts';
+import { getBallotOwner, printBallot } from './ballot.ts';
 import { PAXOS_TIMING } from './timing.ts';
 
 export const paxos: Protocol<PaxosState, PaxosMessage, PaxosRecord, MemberCommand, LogGhost> = {
@@ -42,6 +43,10 @@ export const paxos: Protocol<PaxosState, PaxosMessage, PaxosRecord, MemberComman
   messages: paxosMessages,
   records: paxosRecords,
   timing: PAXOS_TIMING,
+  recallMembers(s) {
+    const hasFollowed = s.promised > 0 && getBallotOwner(s.promised) !== s.config.self;
+    return { ...recallMembers(s), ...(hasFollowed && { hasPeers: true }) };
+  },
   options: {
     prevote: {
       default: true,

@@ -16,6 +16,7 @@ import {
   LOG_TRANSCRIPT_OMISSIONS,
   transcriptLines,
   leaderAnnotations,
+  recallMembers,
 } from '../rsm/protocol.ts';
 import { RAFT_ABSTRACTION } from './abstraction.ts';
 import { RAFT_BUGS } from './bugs.ts';
@@ -63,6 +64,12 @@ export const raft: Protocol<RaftState, RaftMessage, RaftRecord, MemberCommand, L
     LOCAL_READS,
   ],
   survives: { data: 'disk', clocks: 'leases' },
+  recallMembers(s) {
+    if (s.base.index > 0 && s.members.epoch === 0) return { initial: s.members.voters };
+    // A node that is alone votes for itself in every term.
+    const hasFollowed = s.term > 0 && s.vote !== s.config.self;
+    return { ...recallMembers(s), ...(hasFollowed && { hasPeers: true }) };
+  },
   admin: (words) =>
     words.length === 1 && words[0]?.toLowerCase() === 'lead'
       ? { f: 'lead' }

@@ -1,9 +1,11 @@
 /** The `Protocol` properties that all log-based protocols share. */
 import { type Mode, LINEARIZABLE } from '../../../base/mode.ts';
-import type { Protocol } from '../protocol.ts';
+import type { MemberEvidence, Protocol } from '../protocol.ts';
 import { MEMBER_HELP, parseMemberCommand } from './reconfiguration.ts';
 import { LOG_EXPLANATIONS } from './invariants.ts';
 import { type LogEntry, type ReplicatedLog, COMPACT_AFTER, annotateCommit } from './log.ts';
+import { allMembers } from './members.ts';
+import type { LogState } from './state.ts';
 import { formatValue } from '../script/operation-syntax.ts';
 
 export const LOG_PROTOCOL = {
@@ -12,6 +14,7 @@ export const LOG_PROTOCOL = {
   hasLeader: true,
   ordersReads: true,
   members: { join: 'JOIN', leave: 'LEAVE', remove: 'REMOVE' },
+  recallMembers,
   admin: parseMemberCommand,
   adminHelp: MEMBER_HELP,
   explainViolation: (invariant: string) => LOG_EXPLANATIONS[invariant],
@@ -22,6 +25,16 @@ export const LOG_PROTOCOL = {
     state: 'V',
   }),
 } satisfies Partial<Protocol>;
+
+export function recallMembers({ config, entries, members, store }: LogState): MemberEvidence {
+  const latest = entries.findLast((entry) => entry.members !== undefined)?.members ?? members;
+  if (latest.epoch > 0) return { current: allMembers(latest) };
+  const writers = [
+    ...store.sessions.keys(),
+    ...entries.flatMap(({ write }) => write?.origin.id ?? []),
+  ];
+  return { hasPeers: writers.some((id) => id !== config.self) };
+}
 
 /** The periodic timers and heartbeat messages, which the transcripts of test scripts omit. */
 export const LOG_TRANSCRIPT_OMISSIONS = {

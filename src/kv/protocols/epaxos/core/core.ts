@@ -4,6 +4,7 @@
  * example. The rule numbers (EP-1 …) refer to docs/store/epaxos.md.
  */
 import type { Command, Key, NodeId } from '../../../../base/operation.ts';
+import { UserError } from '../../../../base/user-error.ts';
 import type { TimerId } from '../../machine.ts';
 import type { CodecsByKind } from '../../message-codec.ts';
 import type { ProtocolOption, TimingParameter } from '../../protocol.ts';
@@ -134,6 +135,7 @@ function restore(c: Context, records: Iterable<CoreRecord>): void {
   const { core, out } = c;
   if (out.quiet !== true) out.event({ type: 'restore' });
   for (const record of records) {
+    requireSameSize(record, c.config.members.length);
     core.appended++;
     const k = activate(c, record.key);
     if (record.kind === 'summary') install(c, k, record.summary);
@@ -146,6 +148,17 @@ function restore(c: Context, records: Iterable<CoreRecord>): void {
     if (k.instances.length === 0) core.active.delete(k.key);
   }
   for (const k of core.active.values()) advance(c, k);
+}
+
+/** Dependencies have one element per node, so a log of another cluster size cannot be replayed. */
+function requireSameSize(record: CoreRecord, nodes: number): void {
+  const vector =
+    record.kind === 'summary' ? record.summary.executed : (record.value ?? record.initial)?.deps;
+  if (vector === undefined || vector.length === nodes) return;
+  throw new UserError(
+    `the data directory belongs to a cluster of ${vector.length} replicas, but this replica and its peers are ${nodes}`,
+    'Pass the --peers of its first start.',
+  );
 }
 
 function checkpoint({ summaries, active }: CoreState): CoreRecord[] {

@@ -1,0 +1,40 @@
+/** Passes the inputs of clients on, or holds them in order while it is closed. */
+import type { QueuedInput } from './machine-loop.ts';
+
+export class InputGate {
+  readonly #pass: (input: QueuedInput) => void;
+  #held: QueuedInput[] | undefined;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(pass: (input: QueuedInput) => void) {
+    this.#pass = pass;
+  }
+
+  get isClosed(): boolean {
+    return this.#held !== undefined;
+  }
+
+  submit(input: QueuedInput): void {
+    if (this.#held === undefined) this.#pass(input);
+    else this.#held.push(input);
+  }
+
+  close(): void {
+    this.#held = [];
+  }
+
+  open(): void {
+    const held = this.#held ?? [];
+    this.discard();
+    for (const input of held) this.#pass(input);
+  }
+
+  openAfter(ms: number): void {
+    if (this.#held !== undefined) this.#timer = setTimeout(() => this.open(), ms);
+  }
+
+  discard(): void {
+    clearTimeout(this.#timer);
+    this.#held = undefined;
+  }
+}
