@@ -4,7 +4,7 @@ import { Flags } from '../../src/cli/oclif.ts';
 export default class ClusterJoinCommand extends ChangeCommand {
   static override summary = 'add a new node, or rejoin one that left';
   static override description =
-    'The node copies all data from the other members while writes continue, and then starts serving. A new node gets the next free number. It stores data but does not vote on views; only the initial members do. Ctrl-C stops waiting but does not cancel the join.';
+    'The node copies all data from the other members while writes continue, and then starts serving. A new node gets the next free number. With Hermes and CRAQ, it does not vote on views, and continues to join after Ctrl-C.';
   static override examples = [
     '<%= config.bin %> cluster join',
     '<%= config.bin %> cluster join --node n2',

@@ -4,7 +4,7 @@ import { Args, Flags } from '../../src/cli/oclif.ts';
 export default class ClusterLeaveCommand extends ChangeCommand {
   static override summary = 'remove a node from the cluster gracefully';
   static override description =
-    'The node keeps serving until a view without it is committed, so clients never wait for its lease to expire. Its process then stops, unless it is an initial member, which keeps running to vote on views.';
+    'The node keeps serving until a view without it is committed, so clients never wait for its lease to expire. Its process then stops. With Hermes and CRAQ, an initial member keeps running to vote on views.';
   static override examples = [
     '<%= config.bin %> cluster leave n4',
     '<%= config.bin %> cluster leave n2 --stop',
@@ -15,14 +15,14 @@ export default class ClusterLeaveCommand extends ChangeCommand {
   static override flags = {
     name: Flags.string({ summary: 'cluster name', default: 'default' }),
     stop: Flags.boolean({
-      summary: 'stop the process even if the node is an initial member',
+      summary: 'stop the process even if the node still votes on views',
       default: false,
     }),
   };
 
   async run(): Promise<object> {
     const { args, flags } = await this.parse(ClusterLeaveCommand);
-    const { leaveNode } = await import('../../src/cli/cluster/members.ts');
+    const { leaveNode } = await import('../../src/cli/cluster/removal.ts');
     return this.show(`leave ${args.node}`, (watch) =>
       leaveNode(flags.name, args.node, flags.stop, watch),
     );

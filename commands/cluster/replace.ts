@@ -4,7 +4,7 @@ import { Args, Flags } from '../../src/cli/oclif.ts';
 export default class ClusterReplaceCommand extends ChangeCommand {
   static override summary = 'replace a permanently failed node with a new one';
   static override description =
-    "The new node joins first. The old node then leaves, if it is still running, and its process and disk are removed. The new node does not inherit the old one's right to vote on views. The command reports how many voters remain, and fails if they would be too few for a quorum.";
+    'The new node joins first. Once the old node is no member, its process and disk are removed. With Hermes and CRAQ, the new node does not inherit the right to vote on views, so the command fails if too few voters would remain.';
   static override examples = [
     '<%= config.bin %> cluster replace n2',
     '<%= config.bin %> cluster replace n2 --name big --json',
@@ -18,7 +18,7 @@ export default class ClusterReplaceCommand extends ChangeCommand {
 
   async run(): Promise<object> {
     const { args, flags } = await this.parse(ClusterReplaceCommand);
-    const { replaceNode } = await import('../../src/cli/cluster/members.ts');
+    const { replaceNode } = await import('../../src/cli/cluster/removal.ts');
     return this.show(`replace ${args.node}`, (watch) => replaceNode(flags.name, args.node, watch));
   }
 }

@@ -1,13 +1,17 @@
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
-import { utf8Text } from '../../src/base/encodings.ts';
-import { RequestParser } from '../../src/kv/resp/resp-request.ts';
-import { eventually, startReplicas } from '../../src/kv/server/replicas.case.ts';
+import {
+  eventually,
+  pause,
+  startReplicas,
+  status,
+  type TestReplica,
+  waitUntilServing,
+} from '../../src/kv/server/replicas.case.ts';
 import {
   createFilePath,
   execute,
@@ -20,6 +24,7 @@ import {
   stopAll,
 } from './export.case.ts';
 
+const SCRIPT = join(import.meta.dirname, 'export.ts');
 const BINARY = String.fromCharCode(...range(256, (byte) => byte), 13, 10);
 
 const WRITES = [
@@ -68,26 +73,35 @@ test('keys of all types survive an export, a full restart and a repeated load', 
   expect(readFileSync(file, 'latin1')).toBe(contents);
 });
 
-test('an export retries a read, and starts again after an invalid cursor', async () => {
-  const page = (cursor: number, key: string): string => `*2\r\n+${cursor}\r\n*1\r\n+${key}`;
-  const replies: Record<string, string[]> = {
-    SCAN: [page(5, 'old'), '-NOTSERVING no lease', '-ERR invalid cursor', page(0, 'new')],
-    GET: ['+1', '-NOTSERVING no lease', '+2'],
-  };
-  await using replica = createServer((socket) => {
-    const parser = new RequestParser();
-    socket.on('data', (chunk: Buffer) => {
-      parser.push(chunk);
-      for (let name; (name = parser.next()?.[0]);)
-        socket.write(`${replies[utf8Text(name)]?.shift() ?? '+OK'}\r\n`);
-    });
-  });
-  await once(replica.listen(0, '127.0.0.1'), 'listening');
-  const address = `127.0.0.1:${(replica.address() as AddressInfo).port}`;
+test('an export outlasts a lost lease and a restart of its replica', async () => {
+  await using cluster = await startReplicas(3, ['--time-scale', '2']);
+  const [n1, n2, n3] = cluster.nodes as [TestReplica, TestReplica, TestReplica];
+  const keys = range(40, (batch) => range(500, (i) => [`k${batch}.${i}`, 'v']).flat());
+  await execute(n1, [['HERMES', 'ORDER', 'OFF'], ...keys.map((pairs) => ['MSET', ...pairs])]);
   const file = createFilePath();
-  const args = [join(import.meta.dirname, 'export.ts'), address, file];
-  expect((await promisify(execFile)(process.execPath, args)).stdout).toContain('Exported 1 keys');
-  expect(readFileSync(file, 'latin1')).toBe('*3\r\n$3\r\nSET\r\n$3\r\nnew\r\n$1\r\n2\r\n');
+  const dir = dirname(file);
+  const child = spawn(process.execPath, [SCRIPT, `127.0.0.1:${n1.port}`, file]);
+  onTestFinished(() => void child.kill('SIGKILL'));
+  const output = Promise.all([child.stdout.toArray(), child.stderr.toArray()]);
+  const countBytes = (): number => statSync(join(dir, readdirSync(dir)[0]!)).size;
+  while (readdirSync(dir).length === 0 || countBytes() === 0) await pause(1);
+
+  // The replica is paused too, so that its lease expires while the reads of a page wait in its socket.
+  for (const node of cluster.nodes) node.kill('SIGSTOP');
+  await pause(1500);
+  n1.kill('SIGCONT');
+  await pause(500);
+  child.kill('SIGSTOP');
+  expect((await status(n1)).state).toBe('no-lease');
+  for (const node of [n2, n3]) node.kill('SIGCONT');
+  await Promise.all(cluster.nodes.map(waitUntilServing));
+
+  // The restart closes the connection, and invalidates the cursor.
+  await stopAll([n1]);
+  child.kill('SIGCONT');
+  await n1.restart();
+  expect((await output).join('')).toBe(`Exported 20000 keys to ${file}\n`);
+  expect(readFileSync(file, 'latin1').match(/SET/g)).toHaveLength(20_000);
 });
 
 test('an interrupted export leaves no file', async () => {
@@ -95,7 +109,7 @@ test('an interrupted export leaves no file', async () => {
   await once(silent.listen(0, '127.0.0.1'), 'listening');
   const address = `127.0.0.1:${(silent.address() as AddressInfo).port}`;
   const file = createFilePath();
-  const child = spawn(process.execPath, [join(import.meta.dirname, 'export.ts'), address, file]);
+  const child = spawn(process.execPath, [SCRIPT, address, file]);
   onTestFinished(() => void child.kill('SIGKILL'));
   await eventually(async () => readdirSync(dirname(file)).length > 0);
   child.kill('SIGINT');

@@ -120,7 +120,7 @@ test('an export whose replica stops leaves no file', async () => {
   const file = createFilePath();
   const dir = dirname(file);
   await fill(cluster.nodes[0]!, 200_000);
-  const outcome = runDocumented(EXPORT, cluster.nodes[0]!, file).catch(String);
+  const outcome = runDocumented(EXPORT, cluster.nodes[0]!, `${file} 1`).catch(String);
   await eventually(async () => readdirSync(dir).some((name) => statSync(join(dir, name)).size > 0));
   await stopAll(cluster.nodes);
   expect(await outcome).toContain('The export failed');

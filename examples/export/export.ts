@@ -8,7 +8,7 @@ import { createWriteStream, rmSync } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { Redis } from 'ioredis';
+import { Redis, ReplyError } from 'ioredis';
 
 /** Keys and values are Latin-1 strings here, which represent any bytes. */
 type Command = readonly string[];
@@ -23,7 +23,7 @@ const MAX_COMPARISONS = 2_000_000;
 /** A replica counts this many bytes for each element, besides its contents, against the size limit of a collection. */
 const ELEMENT_BYTES = 10;
 /** A replica on a busy machine may lose its lease for a while, and then copy the data again. */
-const TRANSIENT_ERROR = /^(?:NOTSERVING|NOTMEMBER|OVERLOAD|EXPIRED|UNKNOWN)\b/;
+const TRANSIENT_ERROR = /^(?:NOTSERVING|NOTMEMBER|OVERLOAD|EXPIRED|UNKNOWN|ABORTED)\b/;
 const RETRY_DELAY_MS = 200;
 const MAX_SCANS = 3;
 
@@ -33,14 +33,19 @@ if (address === undefined || path === undefined || !(retryLimitMs >= 0)) {
   console.error('Usage: export.ts HOST:PORT FILE [RETRY_SECONDS]');
   process.exit(2);
 }
-// The client must not reconnect, so that any failure of the replica ends the export.
+// A replica closes a pipelined connection after a transient error. Only an address that never responded is not retried.
+let hasConnected = false;
 const redis = new Redis(address, {
   protocol: 2,
   enableReadyCheck: false,
-  retryStrategy: () => null,
+  retryStrategy: () => (hasConnected ? RETRY_DELAY_MS : null),
+  // Pending reads fail when the connection closes, so that `call` decides how long to retry them.
+  maxRetriesPerRequest: 0,
   socketTimeout: 60_000,
 });
-redis.on('error', (error: Error) => console.error(error.message));
+let connectionError = 'the replica closed the connection';
+redis.on('ready', () => (hasConnected = true));
+redis.on('error', (error: Error) => (connectionError = error.message));
 
 let keyCount = 0;
 const temporary = `${path}.${process.pid}.partial`;
@@ -201,8 +206,11 @@ async function call<T = string[]>(name: string, ...args: string[]): Promise<T> {
     try {
       return decode(await redis.callBuffer(name, ...buffers)) as T;
     } catch (error) {
-      if (!TRANSIENT_ERROR.test((error as Error).message) || performance.now() > deadline)
-        throw error;
+      const isReply = error instanceof ReplyError;
+      const { message } = error as Error;
+      const isTransient = isReply ? TRANSIENT_ERROR.test(message) : redis.status !== 'end';
+      if (!isTransient || performance.now() > deadline)
+        throw new Error(isReply ? message : connectionError, { cause: error });
       await sleep(RETRY_DELAY_MS);
     }
   }

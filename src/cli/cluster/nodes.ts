@@ -4,8 +4,7 @@ import type { NodeName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { SupervisorClient } from '../../cluster/supervisor/supervisor-client.ts';
 import type { ClusterDescription } from '../../cluster/supervisor/supervisor-config.ts';
-import { loadProtocol } from '../../kv/protocols/protocols.ts';
-import { nameOfSpec, restoreTarget } from '../../cluster/target/restore-target.ts';
+import { modeOfSpec, restoreTarget } from '../../cluster/target/restore-target.ts';
 import { clientNodes } from '../../cluster/find-node.ts';
 import { untilResponds } from '../../cluster/until-ready.ts';
 import {
@@ -15,8 +14,10 @@ import {
   healNodeFaults,
 } from '../../cluster/supervisor/faults.ts';
 import { restartNode } from './members.ts';
+import { explainLostState, findProtocol } from './protocol-text.ts';
 import { nameFlag } from './status-text.ts';
 import { quorumSize, formatTransfer } from './view-text.ts';
+import { fetchVoters, hasQuorum } from './voters.ts';
 import { requireNode, withSupervisor } from '../../cluster/supervisor/with-supervisor.ts';
 
 /** The affected nodes and the lines to print. */
@@ -38,7 +39,7 @@ async function withNodes(
   after: (
     description: ClusterDescription,
     nodes: readonly NodeName[],
-  ) => readonly string[] = () => [],
+  ) => readonly string[] | Promise<readonly string[]> = () => [],
 ): Promise<NodeCommandResult> {
   return withSupervisor(cluster, async (supervisor, { nodes }) => {
     const names = nodes.map(({ name }) => name);
@@ -49,7 +50,7 @@ async function withNodes(
         `Nodes of this cluster: ${names.join(', ')}.`,
       );
     const lines = await Promise.all(selectedNodes.map((node) => act(supervisor, node)));
-    const summary = after(await supervisor.call('describe', {}), selectedNodes);
+    const summary = await after(await supervisor.call('describe', {}), selectedNodes);
     return { nodes: selectedNodes, lines: [...lines, ...summary] };
   });
 }
@@ -67,26 +68,41 @@ export async function killNodes(
         ? `${node} was killed and lost its in-memory state`
         : `${node} was already down`;
     },
-    (description, nodes) => {
+    async (description, nodes) => {
       const restartCommand = `hermes cluster restart ${nodes.join(' ')}${nameFlag(cluster)}`;
-      return [`  ${describeRemainingCluster(description)}`, `  to restart: ${restartCommand}`];
+      return [
+        `  ${await describeRemainingCluster(description)}`,
+        `  to restart: ${restartCommand}`,
+      ];
     },
   );
 }
 
 /** Describes how the rest of the cluster will behave without the killed nodes. */
-function describeRemainingCluster({ nodes, founders, target }: ClusterDescription): string {
-  const runningNodes = nodes.filter(({ state }) => state === 'running').map(({ name }) => name);
-  if (runningNodes.length === 0) return 'no nodes are left: all data is lost';
-  const protocol = loadProtocol(nameOfSpec(target));
-  if (protocol === undefined) return `up: ${runningNodes.join(' ')}`;
-  const liveVoters = founders.filter((node) => runningNodes.includes(node));
-  const quorum = quorumSize(founders);
-  if (liveVoters.length < quorum)
-    return `${runningNodes.join(' ')} will reject all requests until ${quorum} of ${founders.join(' ')} are up again`;
-  return protocol.members === undefined
-    ? 'the other nodes continue without it'
-    : 'the other nodes continue once they have removed it from the view, in about half a second';
+async function describeRemainingCluster(description: ClusterDescription): Promise<string> {
+  const { nodes, target: spec } = description;
+  const running = nodes.filter(({ state }) => state === 'running').map(({ name }) => name);
+  const protocol = findProtocol(spec);
+  if (protocol === undefined)
+    return running.length === 0 ? 'no nodes are running' : `up: ${running.join(' ')}`;
+  const target = (await restoreTarget(spec)) ?? {};
+  const { voters, areFixed, members, available } = await fetchVoters(description, target);
+  const isInMemory = protocol.survives.data === 'memory';
+  const holdsData = nodes.some(({ name, state }) => state !== 'down' && members.includes(name));
+  if (isInMemory && !holdsData) return 'no members are left: all data is lost';
+  if (running.length === 0)
+    return `no nodes are running; the data remains ${isInMemory ? 'in the paused members' : 'on their disks'}`;
+  const describeWait = (needed: readonly NodeName[]): string =>
+    needed.length === 1
+      ? `until ${needed[0]} is up again`
+      : `until ${quorumSize(needed)} of ${needed.join(' ')} are up again`;
+  if (!hasQuorum(voters, available))
+    return `${running.join(' ')} will reject ${modeOfSpec(spec).mode === undefined ? 'all requests' : 'writes'} ${describeWait(voters)}`;
+  if (!areFixed) return `the other nodes continue; the voters are still ${voters.join(' ')}`;
+  if (protocol.members === undefined) return 'the other nodes continue without it';
+  return hasQuorum(members, running)
+    ? 'the other nodes continue once they have removed it from the view, in about half a second'
+    : `writes wait ${describeWait(members)}`;
 }
 
 export async function pauseNodes(
@@ -165,8 +181,11 @@ async function describeRestartedNode(
     }
     if (state === 'left')
       return `, incarnation ${incarnation}: it has left the cluster; to rejoin: hermes cluster join --node ${name}${nameFlag(cluster)}`;
-    if (state === 'lost')
-      return `: no node has the data any longer (LOST); to start over: hermes cluster reset${nameFlag(cluster)}`;
+    if (state === 'lost') {
+      const protocol = findProtocol(description.target);
+      const { problem, remedy } = explainLostState(protocol, name, nameFlag(cluster));
+      return `: ${problem} (LOST); ${remedy}`;
+    }
     if (performance.now() > end)
       return `, incarnation ${incarnation}: not serving yet (${formatTransfer(status) || state}); to follow it: hermes cluster status --watch${nameFlag(cluster)}`;
     await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));

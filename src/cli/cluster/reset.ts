@@ -9,6 +9,9 @@ import { count, duration } from '../../base/format.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { ClusterDescription } from '../../cluster/supervisor/supervisor-config.ts';
+import type { Target } from '../../cluster/target.ts';
+import { restoreTarget } from '../../cluster/target/restore-target.ts';
+import { isReplica } from '../../cluster/target/target-spec.ts';
 import { untilReady } from '../../cluster/until-ready.ts';
 import type { ProgressObserver } from './members.ts';
 import { nameFlag } from './status-text.ts';
@@ -32,21 +35,32 @@ export interface ResetImpact {
 
 export async function fetchResetImpact(cluster: string): Promise<ResetImpact> {
   return withSupervisor(cluster, async (_, description) => {
-    const target = await loadChangeableTarget(description.target);
+    const target = await loadResettableTarget(description.target);
     const statuses = await Promise.all(description.nodes.map((node) => fetchStatus(target, node)));
-    return assessImpact(description, statuses);
+    return assessImpact(description, statuses, target.survives?.data === 'disk');
   });
+}
+
+/** The built-in store can start over under every protocol, even if its membership is static. */
+async function loadResettableTarget(spec: ClusterDescription['target']): Promise<Target> {
+  return (isReplica(spec) ? await restoreTarget(spec) : undefined) ?? loadChangeableTarget(spec);
 }
 
 function assessImpact(
   { founders }: ClusterDescription,
   statuses: readonly (NodeStatus | undefined)[],
+  isOnDisk: boolean,
 ): ResetImpact {
   const serving = statuses.filter((status) => status?.state === 'serving');
   const keys = Math.max(0, ...serving.map((status) => status?.keys['all'] ?? 0));
   const votes = statuses.filter((status) => status?.vote === 'yes').length;
   if (serving.length > 0)
     return { keys, risk: `it serves ${count(keys)} keys, and all of them will be lost` };
+  if (isOnDisk)
+    return {
+      keys,
+      risk: 'it is not serving now, but its data is on disk, and all of it will be lost',
+    };
   if (statuses.some((status) => status?.state === 'lost'))
     return {
       keys,
@@ -81,7 +95,7 @@ export async function resetCluster(
 ): Promise<ResetResult> {
   return withSupervisor(cluster, async (supervisor, description) => {
     const startedAt = performance.now();
-    const target = await loadChangeableTarget(description.target);
+    const target = await loadResettableTarget(description.target);
     onPhase('restarting all nodes with empty data directories');
     onState(
       'the old data is deleted; if the cluster does not start serving, run: hermes cluster reset --yes',
@@ -119,6 +133,11 @@ export async function resetNode(
     const startedAt = performance.now();
     const target = await loadChangeableTarget(description.target);
     const node = requireNode(description, name);
+    if (target.members.mend === undefined)
+      throw new UserError(
+        `${target.name} cannot restore the vote of a node that lost its disk.`,
+        `Replace the node instead: hermes cluster replace ${name}${nameFlag(cluster)}`,
+      );
     assertInitialMember(description, name);
     const status = await fetchStatus(target, node);
     if (status === undefined) {
@@ -134,8 +153,6 @@ export async function resetNode(
         `${name} can still vote, so there is nothing to repair.`,
         `To restart the whole cluster with an empty store: hermes cluster reset${nameFlag(cluster)}`,
       );
-    if (target.members.mend === undefined)
-      throw new UserError(`${target.name} does not support repairing a node.`);
     onPhase("restoring the node's voting rights");
     await target.members.mend(node, signal).catch((error: Error) => {
       throw new UserError(

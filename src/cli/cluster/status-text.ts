@@ -5,6 +5,7 @@ import type { NodeStatus } from '../../base/operation.ts';
 import { formatFault } from '../../nemesis/fault-text.ts';
 import { formatFacts } from '../../kv/protocols/status.ts';
 import type { ClusterReport, NodeReport } from './cluster-status.ts';
+import { explainLostState } from './protocol-text.ts';
 import { formatTransfer, type View } from './view-text.ts';
 
 /**
@@ -61,7 +62,7 @@ function describeMembers({ epoch, members, copying }: View): string[] {
 }
 
 /** Returns notes on node states that do not fit in a column. */
-function formatNotes({ nodes, name }: ClusterReport): string[] {
+function formatNotes({ nodes, name, protocol }: ClusterReport): string[] {
   const flag = nameFlag(name);
   const copying = nodes.flatMap(({ name: node, status }) => {
     const text = status === undefined ? '' : formatTransfer(status);
@@ -74,12 +75,11 @@ function formatNotes({ nodes, name }: ClusterReport): string[] {
         ]
       : [],
   );
-  const dataLossNotes = nodes.some(({ state }) => state === 'lost')
-    ? [
-        `  no node has the data any longer; to restart with an empty store: hermes cluster reset${flag}`,
-      ]
-    : [];
-  return [...copying, ...nonVoting, ...dataLossNotes];
+  const lost = nodes
+    .filter(({ state }) => state === 'lost')
+    .map((node) => explainLostState(loadProtocol(protocol), node.name, flag))
+    .map(({ problem, remedy }) => `  ${problem}; ${remedy}`);
+  return [...copying, ...nonVoting, ...new Set(lost)];
 }
 
 /** Returns the `--name` flag to append to a suggested command, or nothing for the default cluster. */

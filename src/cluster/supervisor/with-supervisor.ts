@@ -6,6 +6,7 @@ import type { Target } from '../target.ts';
 import { requireSupervisor, type SupervisorClient } from './supervisor-client.ts';
 import type { ClusterDescription } from './supervisor-config.ts';
 import { nameOfSpec, restoreTarget } from '../target/restore-target.ts';
+import { isReplica } from '../target/target-spec.ts';
 
 /**
  * Runs `act` with a connection to the cluster's supervisor and the cluster's description. Throws a `UserError` if the
@@ -48,7 +49,9 @@ export async function loadChangeableTarget(
     return target as ChangeableTarget;
   throw new UserError(
     `${nameOfSpec(spec)} does not support membership changes.`,
-    'Nodes can join and leave only with the built-in store, or with a target that defines members and status.',
+    isReplica(spec)
+      ? 'Its members are fixed at the start. Start another cluster with more nodes, or with a protocol such as hermes or raft.'
+      : 'Nodes can join and leave only with the built-in store, or with a target that defines members and status.',
   );
 }
 

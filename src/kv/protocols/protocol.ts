@@ -158,6 +158,8 @@ export interface Protocol<S = any, M = any, R = any, A = any, G = any> {
   readonly adminHelp?: readonly string[];
   /** Parses the arguments of an admin command. Returns undefined for an unknown command. */
   admin?(words: readonly string[]): A | undefined;
+  /** Returns the admin command that cancels the pending one with this id, unless its change has been proposed. */
+  cancelCommand?(id: number): A;
 
   /** The injectable bugs. */
   readonly bugs: readonly BugInfo[];

@@ -19,3 +19,9 @@ export type CompactResult = Result | number;
 export function expandResult(result: CompactResult): Result {
   return typeof result === 'number' ? retainResult(result) : result;
 }
+
+/** The result of a membership command that its client has abandoned. A request may still be in flight. */
+export const CANCELLED: Result = failure(
+  'UNKNOWN',
+  'the client closed its connection, so the change is cancelled unless it was already proposed',
+);

@@ -18,6 +18,10 @@ export class AdminCommands {
     return { id: this.#last, reply: promise };
   }
 
+  isWaiting(id: number): boolean {
+    return this.#waiting.has(id);
+  }
+
   complete(id: number, result: Result): void {
     this.#waiting.get(id)?.done(resultToReply(result));
     this.#waiting.delete(id);

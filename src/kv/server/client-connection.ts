@@ -113,6 +113,7 @@ export class ClientConnection implements ReplyListener {
     socket.allowHalfOpen = true;
     socket.on('end', () => {
       this.#inputEnded = true;
+      session.ended.resolve();
       this.#scheduleFlush();
     });
     socket.on('error', () => this.#socket.destroy());
@@ -405,6 +406,7 @@ export class ClientConnection implements ReplyListener {
   #close(): void {
     if (this.#closed) return;
     this.#closed = true;
+    this.session.ended.resolve();
     const unanswered: PendingRequest[] = [];
     while (this.#first !== undefined) unanswered.push(this.#shift());
     // As in Redis, a client may send a pipeline and disconnect without waiting for it to be executed.

@@ -1,5 +1,6 @@
 /** The `HERMES …` commands, which inspect and control a replica. */
 import { base64Text, exactText, latin1Text } from '../../base/encodings.ts';
+import { nodeName } from '../../base/node-name.ts';
 import { OK, type Reply } from '../../cluster/wire/resp.ts';
 import { toReply, type ReplySource } from '../resp/resp-write.ts';
 import { session } from './client-exactly-once.ts';
@@ -34,10 +35,8 @@ export function hermes(request: HostRequest): HostResult {
       return toReply(JSON.stringify({ cluster: replica.cluster, name: replica.name }));
     case 'status':
       return toReply(JSON.stringify(replica.status()));
-    case 'view': {
-      const { epoch, members, copying, state, leader, acceptors } = replica.status();
-      return toReply(JSON.stringify({ epoch, state, members, copying, leader, acceptors }));
-    }
+    case 'view':
+      return toReply(JSON.stringify(describeView(replica)));
     case 'peek': {
       if (rest.length !== 1) return arityError('hermes|peek');
       const keyState = replica.peek(latin1Text(args[1] as Uint8Array));
@@ -69,8 +68,30 @@ export function hermes(request: HostRequest): HostResult {
     case 'help':
       return toReply([...helpLines(replica)] satisfies ReplySource);
     default:
-      return replica.admin(words) ?? unknownSubcommand('HERMES', words);
+      return (
+        replica.admin(words, request.session.ended.promise) ?? rejectSubcommand(replica, words)
+      );
   }
+}
+
+/** The names come first, because the ids start at 0, whereas the names that commands expect start at n1. */
+function describeView(replica: Replica): object {
+  const { epoch, members, copying, state, leader, acceptors } = replica.status();
+  const names = {
+    memberNames: members.map(({ id }) => nodeName(id)),
+    copyingNames: copying?.map(nodeName),
+    leaderName: typeof leader === 'number' ? nodeName(leader) : leader,
+    acceptorNames: acceptors?.map(nodeName),
+  };
+  return { ...names, epoch, state, members, copying, leader, acceptors };
+}
+
+function rejectSubcommand({ adminHelp }: Replica, words: readonly string[]): Reply {
+  const prefix = `HERMES ${words[0]?.toUpperCase()} `;
+  const usage = adminHelp.find((line) => line.startsWith(prefix))?.split(/ {2,}/)[0];
+  return usage === undefined
+    ? unknownSubcommand('HERMES', words)
+    : error(`invalid arguments: expected ${usage}`);
 }
 
 function setTracing(replica: Replica, on: boolean): Reply {

@@ -15,6 +15,8 @@ export interface ClientSession {
   isOrdered: boolean;
   /** The time at which the client last sent data. */
   lastActiveMs: number;
+  /** Resolves when the client has disconnected, or has closed its direction. */
+  readonly ended: PromiseWithResolvers<void>;
   /** Returns the buffered bytes of unparsed requests and of unread replies. */
   held(): { readonly requests: number; readonly replies: number };
 }
@@ -32,6 +34,7 @@ export function newSession(id: number, address: string): ClientSession {
     inRejectedTransaction: false,
     isOrdered: true,
     lastActiveMs: now,
+    ended: Promise.withResolvers(),
     held: () => ({ requests: 0, replies: 0 }),
   };
 }

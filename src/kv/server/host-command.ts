@@ -36,8 +36,11 @@ export interface Replica {
   setVerbosity(verbosity: Verbosity): void;
   /** Starts or stops tracing and returns the path of the trace file. Throws file system errors. */
   setTrace(on: boolean): string;
-  /** Executes a protocol-specific `HERMES …` command. Returns undefined if the protocol has no such command. */
-  admin(words: readonly string[]): Promise<Reply> | undefined;
+  /**
+   * Executes a protocol-specific `HERMES …` command, for a client that is gone once `ended` resolves. Returns undefined if
+   * the protocol has no such command.
+   */
+  admin(words: readonly string[], ended: Promise<void>): Promise<Reply> | undefined;
   /** One help line per protocol-specific command. */
   readonly adminHelp: readonly string[];
   /** Executes `HERMES FAULT …`. Returns undefined if fault injection is disabled. */

@@ -4,6 +4,7 @@
  */
 import { getRandomValues } from 'node:crypto';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Clock } from '../../base/clock.ts';
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeId, NodeName, NodeRef } from '../../base/operation.ts';
@@ -272,15 +273,25 @@ export class ReplicaHost implements Replica {
     return this.#protocol.adminHelp ?? [];
   }
 
-  admin(words: readonly string[]): Promise<Reply> | undefined {
+  admin(words: readonly string[], ended: Promise<void>): Promise<Reply> | undefined {
     const command: unknown = this.#protocol.admin?.(words);
-    return command === undefined ? undefined : this.#submit(command);
+    if (command === undefined) return undefined;
+    const { id, reply } = this.#submit(command);
+    // A client that has closed only its own direction still reads, so its command gets the time of any other request.
+    const timeout = sleep(this.#options.opTimeoutMs, undefined, { ref: false });
+    void Promise.all([ended, timeout]).then(() => this.#cancel(id));
+    return reply;
   }
 
-  #submit(command: unknown): Promise<Reply> {
-    const { id, reply } = this.#adminCommands.add(command);
-    this.#loop.enqueue({ kind: 'admin', id, command });
-    return reply;
+  #cancel(id: number): void {
+    const command: unknown = this.#protocol.cancelCommand?.(id);
+    if (command !== undefined && this.#adminCommands.isWaiting(id)) this.#submit(command);
+  }
+
+  #submit(command: unknown): ReturnType<AdminCommands['add']> {
+    const submitted = this.#adminCommands.add(command);
+    this.#gate.submit({ kind: 'admin', id: submitted.id, command });
+    return submitted;
   }
 
   // The following methods start the host and connect its parts.

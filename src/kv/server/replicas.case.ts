@@ -19,6 +19,8 @@ export interface TestReplica {
   readonly socket: string;
   readonly data: string;
   readonly pid: number;
+  /** The flags of every start. A later flag of the same name overrides one. */
+  readonly args: readonly string[];
   /** Returns the log lines so far. */
   log(): { event?: string; level?: string; [field: string]: unknown }[];
   stderr(): string;
@@ -149,6 +151,7 @@ function replica(
     peerPort,
     socket: join(dir, `n${i + 1}.sock`),
     data: join(dir, `n${i + 1}`),
+    args,
     get pid() {
       return child?.pid ?? 0;
     },

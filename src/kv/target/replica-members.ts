@@ -14,7 +14,7 @@ const POLL_TIMEOUT_MS = 400;
 const LEADER_TIMEOUT_MS = 300;
 
 /** Under a protocol without a command for the removal of another member, the node itself asks to leave. */
-export function createMemberChanges({ remove }: MembershipCommands): MemberChanges {
+export function createMemberChanges({ remove, mend }: MembershipCommands): MemberChanges {
   return {
     join: (node, signal) => change(node, 'JOIN', ({ state }) => state === 'serving', signal),
     async leave(node, signal, recipient) {
@@ -22,13 +22,15 @@ export function createMemberChanges({ remove }: MembershipCommands): MemberChang
         await change(node, 'LEAVE', ({ state }) => state === 'left', signal);
       else await sendCommand(recipient, ['HERMES', remove, node.name], signal);
     },
-    mend: (node, signal) => change(node, 'MEND', ({ vote }) => vote === 'yes', signal),
+    ...(mend !== undefined && {
+      mend: (node, signal) => change(node, 'MEND', ({ vote }) => vote === 'yes', signal),
+    }),
   };
 }
 
 /**
- * Sends the command and polls until it has taken effect. A replica persists its intent first and continues after a lost
- * connection, so the command can safely be repeated.
+ * Sends the command and polls until it has taken effect. The command is idempotent, so it is repeated after a lost
+ * connection, which may have cancelled it.
  */
 async function change(
   node: NodeInfo,

@@ -1,12 +1,13 @@
 /**
  * Handles the admin commands JOIN, LEAVE and MEND. JOIN and LEAVE complete once they have taken effect. If that takes
- * too long, they return an error that says what they are waiting for, but remain in force.
+ * too long, they return an error that says what they are waiting for, but remain in force. A LEAVE is cancelled if its
+ * client disconnects before that.
  */
 import { nodeName } from '../../../base/node-name.ts';
 import type { NodeId } from '../../../base/operation.ts';
 import { DATA_LOST_MESSAGE, includesRef, isMember } from '../membership.ts';
 import { newAcceptor } from '../paxos/acceptor.ts';
-import { DONE, failure } from '../results.ts';
+import { CANCELLED, DONE, failure } from '../results.ts';
 import { persist } from './agreement.ts';
 import { isAlive } from './detector.ts';
 import { sendHeartbeats } from './heartbeat.ts';
@@ -17,8 +18,13 @@ import { onHealthyDisk } from './sweep.ts';
 /** The timeout of an admin command, as a multiple of the suspicion timeout. */
 const TIMEOUT_FACTOR = 60;
 
-export function onAdminCommand(step: MembershipStep, id: number, { f }: MembershipCommand): void {
+export function onAdminCommand(step: MembershipStep, id: number, command: MembershipCommand): void {
   const { s, nowUs, out } = step;
+  if (command.f === 'cancel') {
+    cancelLeave(step, command.id);
+    return out.reply(id, DONE, 0);
+  }
+  const { f } = command;
   if (f === 'mend') return restoreVote(step, id);
   if (f === 'disk-is-healthy') {
     onHealthyDisk(step);
@@ -26,12 +32,22 @@ export function onAdminCommand(step: MembershipStep, id: number, { f }: Membersh
   }
   const error = f === 'leave' ? checkCanLeave(step) : undefined;
   if (error !== undefined) return out.reply(id, failure('ERR', error), 0);
-  for (const earlierCommand of s.orders.filter((command) => command.f !== f))
+  for (const earlierCommand of s.orders.filter((order) => order.f !== f))
     failCommand(step, earlierCommand, `HERMES ${f.toUpperCase()} came after it`);
   if (f === 'leave') leave(step);
   else rejoin(step);
   const untilUs = nowUs + TIMEOUT_FACTOR * s.config.timing.suspectUs;
   s.orders = [...s.orders, { id, f, untilUs }];
+}
+
+/** A node stops serving when its removal is proposed. A JOIN is never cancelled, because every node tries to join. */
+function cancelLeave(step: MembershipStep, id: number): void {
+  const { s, out } = step;
+  const command = s.orders.find((order) => order.id === id);
+  if (command?.f !== 'leave' || s.lease.stopped) return;
+  removeCommand(step, command);
+  if (s.orders.length === 0) rejoin(step);
+  out.reply(id, CANCELLED, s.recordLsn);
 }
 
 /** Runs after every step to complete the commands that have taken effect or timed out. */

@@ -121,7 +121,7 @@ export class IsolatedNode {
     return this.#step({ kind: 'durable', lsn: this.records.length });
   }
 
-  order(f: MembershipCommand['f']): readonly Sent[] {
+  order(f: Exclude<MembershipCommand['f'], 'cancel'>): readonly Sent[] {
     return this.#step({ kind: 'admin', id: 1, command: { f } });
   }
 

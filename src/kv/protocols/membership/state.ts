@@ -23,9 +23,9 @@ export interface HeldProposal {
 export type Intent = 'member' | 'left';
 
 /** An admin command for the membership service. */
-export interface MembershipCommand {
-  readonly f: 'leave' | 'join' | 'mend' | 'disk-is-healthy';
-}
+export type MembershipCommand =
+  | { readonly f: 'leave' | 'join' | 'mend' | 'disk-is-healthy' }
+  | { readonly f: 'cancel'; readonly id: number };
 
 /** An admin command that has not taken effect yet. */
 export interface PendingCommand {

@@ -28,6 +28,7 @@ type Shared<M> = Pick<
   | 'isWarning'
   | 'show'
   | 'admin'
+  | 'cancelCommand'
   | 'members'
   | 'recallMembers'
   | 'adminHelp'
@@ -64,6 +65,7 @@ export function withMembership<M extends { readonly kind: string }>(
       if (words.length !== 1) return undefined;
       return f === 'join' || f === 'leave' || f === 'mend' ? { f } : undefined;
     },
+    cancelCommand: (id) => ({ f: 'cancel', id }),
     members: { join: 'JOIN', leave: 'LEAVE', mend: 'MEND' },
     recallMembers: ({ membership: { acceptors, chosen } }) => ({
       initial: acceptors,

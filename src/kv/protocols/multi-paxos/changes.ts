@@ -11,7 +11,7 @@ export const RECONFIGURATION = new Reconfiguration<PaxosState>({
   isSettled: (s) =>
     s.commit >= Math.max(s.begin, s.changing, settledAt(s)) &&
     !s.waiting.some(({ members }) => members !== undefined),
-  addLearners(s, ids) {
+  addPeers(s, ids) {
     for (const id of ids) addPeer(s, id, newPeer(s.proposed + 1, s.nowUs));
   },
   // Each slot has its own configuration, so several members may change at once.

@@ -2,7 +2,7 @@
 import type { NodeId } from '../../../base/operation.ts';
 import { Reconfiguration, onChangeCompleted } from '../rsm/reconfiguration.ts';
 import { lastIndex } from '../rsm/log.ts';
-import { type Members, allMembers, sortedUnique, isMember, isVoter } from '../rsm/members.ts';
+import { type Members, allMembers, isMember, isVoter } from '../rsm/members.ts';
 import { addPeer, newPeer } from '../rsm/replication.ts';
 import { sendHeartbeat, propose } from './leader.ts';
 import { becomeFollower } from './role.ts';
@@ -15,19 +15,22 @@ export const RECONFIGURATION = new Reconfiguration<RaftState>({
     (changed <= commit || config.bugs.has('overlapping-changes')) &&
     members.next === null &&
     (commit >= begin || config.bugs.has('members-without-barrier')),
-  addLearners(s, ids) {
-    const { members } = s;
-    const learners = sortedUnique([...members.learners, ...ids]);
-    proposeConfiguration(s, { ...members, learners, epoch: members.epoch + 1 });
-  },
+  skipsConfirmation: ({ config: { bugs } }) =>
+    bugs.has('overlapping-changes') || bugs.has('members-without-barrier'),
+  addPeers,
+  listsLearners: true,
   change: proposeConfiguration,
   transferLeadership,
 });
 
-function proposeConfiguration(s: RaftState, members: Members): void {
+function addPeers(s: RaftState, ids: readonly NodeId[]): void {
   const next = lastIndex(s) + 1;
-  for (const id of allMembers(members))
+  for (const id of ids)
     if (id !== s.config.self && !s.peers.has(id)) addPeer(s, id, newPeer(next, s.nowUs));
+}
+
+function proposeConfiguration(s: RaftState, members: Members): void {
+  addPeers(s, allMembers(members));
   propose(s, [{ term: s.term, members }]);
 }
 

@@ -6,6 +6,7 @@ import type { MachineStatus } from '../status.ts';
 import {
   type Reconfiguration,
   type MemberCommand,
+  DISK_LOST,
   unavailableError,
   servingState,
 } from './reconfiguration.ts';
@@ -89,15 +90,20 @@ export function logMachine<S extends LogState, M extends Tagged, R>(
     },
 
     step(s, input, nowUs, out) {
-      if (s.lost && input.kind !== 'request') return;
+      if (s.lost) {
+        if (input.kind === 'request' || input.kind === 'admin') out.reply(input.id, DISK_LOST, 0);
+        return;
+      }
       const context: StepContext = s;
       context.nowUs = nowUs;
       context.out = out;
       const { leader } = s;
       const term = currentTerm(s);
       dispatch(protocol, s, input);
-      if (s.leader !== null && (s.leader !== leader || currentTerm(s) !== term))
+      if (s.leader !== null && (s.leader !== leader || currentTerm(s) !== term)) {
+        s.arrivals = [];
         clients.onLeader(s);
+      }
       clients.serveReads(s);
       protocol.settle(s);
       armLeaseTimer(s);
@@ -108,7 +114,9 @@ export function logMachine<S extends LogState, M extends Tagged, R>(
     save: savePlain,
     load(bytes, config) {
       const s = loadPlain<S>(bytes, config);
-      return { ...s, store: { ...s.store, values: newValues(s.store.values) } };
+      // A trace of an earlier revision begins with a state without arrivals.
+      const { arrivals = [] } = s as Partial<S>;
+      return { ...s, arrivals, store: { ...s.store, values: newValues(s.store.values) } };
     },
     status: (s) => buildStatus(protocol, s),
     ghost: LOG_GHOST,

@@ -1,7 +1,7 @@
 /** The `Protocol` properties that all log-based protocols share. */
 import { type Mode, LINEARIZABLE } from '../../../base/mode.ts';
 import type { MemberEvidence, Protocol } from '../protocol.ts';
-import { MEMBER_HELP, parseMemberCommand } from './reconfiguration.ts';
+import { type MemberCommand, MEMBER_HELP, parseMemberCommand } from './reconfiguration.ts';
 import { LOG_EXPLANATIONS } from './invariants.ts';
 import { type LogEntry, type ReplicatedLog, COMPACT_AFTER, annotateCommit } from './log.ts';
 import { allMembers } from './members.ts';
@@ -16,6 +16,7 @@ export const LOG_PROTOCOL = {
   members: { join: 'JOIN', leave: 'LEAVE', remove: 'REMOVE' },
   recallMembers,
   admin: parseMemberCommand,
+  cancelCommand: (id: number): MemberCommand => ({ f: 'cancel', id }),
   adminHelp: MEMBER_HELP,
   explainViolation: (invariant: string) => LOG_EXPLANATIONS[invariant],
   countReusableBytes: ({ store }: ReplicatedLog) => store.values.freeBytes,

@@ -1,17 +1,19 @@
 /**
  * Membership changes and leadership transfer. The affected node repeats its request until it has taken effect, and the
- * leader makes one change at a time.
+ * leader makes one change at a time. It proposes a change only on receiving a repetition, so a node cancels its request by
+ * ceasing to repeat it.
  */
-import { nodeId } from '../../../base/node-name.ts';
+import { nodeId, nodeName } from '../../../base/node-name.ts';
 import type { NodeId, NodeRef, Result } from '../../../base/operation.ts';
 import type { Config } from '../machine.ts';
-import { DONE, failure } from '../results.ts';
+import { CANCELLED, DONE, failure } from '../results.ts';
 import type { MachineStatus } from '../status.ts';
 import type { ChangeCompleted, ChangeRequest } from './client-messages.ts';
 import type { ReplicatedLog } from './log.ts';
 import {
   type Members,
   type ChangeRequestId,
+  formatMembers,
   sortedUnique,
   nextConfiguration,
   isMajority,
@@ -21,16 +23,20 @@ import {
 import { type Peer, isResponsive } from './replication.ts';
 
 /** A request for this node to join, leave or lead, to remove a voter, or to replace the set of voters. */
-export type MemberCommand =
+type ChangeCommand =
   | { readonly f: 'join' | 'leave' | 'lead' }
   | { readonly f: 'remove'; readonly node: NodeId }
   | { readonly f: 'members'; readonly ids: readonly NodeId[] };
+
+export type MemberCommand = ChangeCommand | { readonly f: 'cancel'; readonly id: number };
 
 /** This node's pending membership command, with its request id and sequence number. */
 export interface PendingMemberCommand {
   readonly id: number;
   readonly number: number;
-  readonly command: MemberCommand;
+  readonly command: ChangeCommand;
+  /** Set once this node, as the leader, has proposed a removal. */
+  readonly isProposed?: true;
 }
 
 export interface ReconfigurableState extends ReplicatedLog {
@@ -46,6 +52,10 @@ export interface ReconfigurableState extends ReplicatedLog {
   /** Whether this incarnation has caught up with a leader. Until then, it may have been removed without knowing it. */
   current: boolean;
   pendingChange: PendingMemberCommand | null;
+  /** The number of the leader's latest heartbeat round. */
+  round: number;
+  /** The latest request of each node that has reached this leader in its term, with the round at its first arrival. */
+  arrivals: readonly (ChangeRequestId & { readonly round: number })[];
   /**
    * The log index of the configuration change that removed this node, as reported by the leader, or 0 if none has been
    * reported.
@@ -57,8 +67,12 @@ export interface ReconfigurableState extends ReplicatedLog {
 export interface ChangeRules<S> {
   /** Reports whether the previous change is committed and complete, so that another may start. */
   isSettled(s: S): boolean;
-  /** Starts replicating to these nodes as non-voting learners. */
-  addLearners(s: S, ids: readonly NodeId[]): void;
+  /** Starts replicating to these nodes, which may not exist, without changing the configuration. */
+  addPeers(s: S, ids: readonly NodeId[]): void;
+  /** Whether the configuration lists a joining node as a learner while it catches up. */
+  readonly listsLearners?: true;
+  /** Reports whether an injected bug proposes changes without waiting for a heartbeat round. */
+  skipsConfirmation?(s: S): boolean;
   change(s: S, members: Members): void;
   /** Transfers leadership to another node. Protocols that do not support leadership transfer omit this method. */
   transferLeadership?(s: S, to: NodeId): void;
@@ -70,15 +84,18 @@ const REPLACE_AFTER_TIMEOUTS = 10;
 /** The maximum number of entries by which a learner may lag when it becomes a voter. */
 const MAX_LEARNER_LAG = 100;
 
+export const DISK_LOST: Result = failure('LOST', 'this replica lost its disk');
 const SUPERSEDED = failure('UNKNOWN', 'another command took its place');
-const NOT_ACCEPTED = failure('ABORTED', 'this replica does not lead, or cannot start the change');
-const DEPOSED = failure('UNKNOWN', 'this replica no longer leads');
+const DEPOSED = failure(
+  'UNKNOWN',
+  'this replica lost the leadership before the removal was committed',
+);
 
 export const MEMBER_HELP = [
   'HERMES JOIN         join the cluster; returns when this replica is a member',
   'HERMES LEAVE        leave the cluster; returns when the removal is committed',
   'HERMES REMOVE n1    remove a member; only a leader without a pending change accepts it',
-  'HERMES MEMBERS n1 … replace the membership with exactly these nodes',
+  'HERMES MEMBERS n1 ...  replace the membership with exactly these nodes',
 ] as const;
 
 /** Parses the arguments of a `HERMES` membership command. Returns undefined for any other command. */
@@ -99,11 +116,15 @@ export class Reconfiguration<S extends ReconfigurableState> {
   }
 
   submit(s: S, id: number, command: MemberCommand): void {
-    if (command.f === 'remove' && !this.#proposeRemoval(s, command.node))
-      return s.out.reply(id, NOT_ACCEPTED, 0);
+    if (command.f === 'cancel') {
+      if (s.pendingChange?.id === command.id) finish(s, CANCELLED);
+      return s.out.reply(id, DONE, 0);
+    }
+    const error = command.f === 'remove' ? this.#checkRemoval(s, command.node) : undefined;
+    if (error !== undefined) return s.out.reply(id, error, 0);
     // A new membership command supersedes the pending one, whose client may have timed out after requesting the
     // opposite change.
-    if (s.pendingChange !== null) s.out.reply(s.pendingChange.id, SUPERSEDED, 0);
+    finish(s, SUPERSEDED);
     s.pendingChange = { id, number: ++s.clients.made, command };
     this.ask(s);
   }
@@ -115,7 +136,7 @@ export class Reconfiguration<S extends ReconfigurableState> {
   ask(s: S): void {
     if (s.pendingChange === null) return;
     const { number, command } = s.pendingChange;
-    if (command.f === 'remove') return this.#reportRemoval(s, s.pendingChange.id, command.node);
+    if (command.f === 'remove') return this.#continueRemoval(s, s.pendingChange, command.node);
     const { self, members } = s.config;
     const ids = 'ids' in command ? command.ids : [];
     const requestId = { who: self, life: s.incarnation, number };
@@ -133,46 +154,108 @@ export class Reconfiguration<S extends ReconfigurableState> {
     else if (from === m.who && leader !== null && leader !== from) out.send(leader, m, 0);
   }
 
-  /** Unlike the other requests, a removal is neither forwarded nor repeated. Returns whether it was proposed. */
-  #proposeRemoval(s: S, node: NodeId): boolean {
-    if (s.leader !== s.config.self || !this.#rules.isSettled(s)) return false;
-    const voters = s.members.voters.filter((item) => item !== node);
-    const members = nextConfiguration(s.members, voters, [node]);
-    if (!isMember(s.members, node) || !isMajority(members, (item) => isResponsive(s, item)))
-      return false;
-    this.#rules.change(s, { ...members, epoch: members.epoch + 1 });
-    return true;
+  /** Returns the reason why this node cannot propose the removal now. */
+  #checkRemoval(s: S, node: NodeId): Result | undefined {
+    const { leader, members } = s;
+    const name = nodeName(node);
+    if (leader === null) return refuse('this replica does not lead, and knows no leader');
+    if (leader !== s.config.self)
+      return refuse(`this replica does not lead; ${nodeName(leader)} does`);
+    if (!isMember(members, node))
+      return refuse(`${name} is not one of the members ${formatMembers(members)}`);
+    if (!this.#rules.isSettled(s))
+      return refuse('an election or another membership change is in progress');
+    const remaining = removeMember(members, node);
+    if (remaining.voters.length === 0) return refuse(`${name} is the only voter`);
+    if (isMajority(remaining, (id) => isResponsive(s, id))) return undefined;
+    const silent = remaining.voters.filter((id) => !isResponsive(s, id));
+    return refuse(
+      `removing ${name} would lose the quorum, because there is no response from ${silent.map(nodeName).join(' ')}`,
+    );
   }
 
-  #reportRemoval(s: S, id: number, node: NodeId): void {
-    const isLeader = s.leader === s.config.self;
-    if (isLeader && (isMember(s.members, node) || !this.#rules.isSettled(s))) return;
-    s.out.reply(id, isLeader ? DONE : DEPOSED, 0);
-    s.pendingChange = null;
+  /** Unlike the other requests, a removal is not forwarded, and fails instead of waiting for a quorum to return. */
+  #continueRemoval(s: S, pending: PendingMemberCommand, node: NodeId): void {
+    if (pending.isProposed === true) return this.#reportRemoval(s, node);
+    const error = this.#checkRemoval(s, node);
+    if (error !== undefined) return finish(s, error);
+    const members = removeMember(s.members, node);
+    const requestId = { who: s.config.self, life: s.incarnation, number: pending.number };
+    if (!isMajority(members, this.#trackResponses(s, requestId))) return;
+    s.pendingChange = { ...pending, isProposed: true };
+    this.#rules.change(s, { ...members, epoch: members.epoch + 1 });
+  }
+
+  #reportRemoval(s: S, node: NodeId): void {
+    if (s.leader === s.config.self && !this.#rules.isSettled(s)) return;
+    // A leader that has removed itself steps down once that is committed.
+    const isRemovalCommitted = !isMember(s.members, node) && s.changed <= s.commit;
+    finish(s, isRemovalCommitted ? DONE : DEPOSED);
+  }
+
+  /**
+   * RF-20: returns a test of whether a node has acknowledged a heartbeat that was sent after the request first arrived, and
+   * still responds. The time of its last response is not enough, because a new leader starts by assuming one.
+   */
+  #trackResponses(s: S, { who, life, number }: ChangeRequestId): (id: NodeId) => boolean {
+    if (this.#rules.skipsConfirmation?.(s) === true) return (id) => isResponsive(s, id);
+    const last = s.arrivals.find((item) => item.who === who);
+    const isKnown = last?.life === life && last.number === number;
+    const round = isKnown ? last.round : s.round;
+    if (!isKnown)
+      s.arrivals = [...s.arrivals.filter((item) => item !== last), { who, life, number, round }];
+    return (id) =>
+      id === s.config.self || ((s.peers.get(id)?.round ?? 0) > round && isResponsive(s, id));
   }
 
   /** Handles a request on the leader. A request that cannot be served yet is ignored, and its sender repeats it. */
   #handleRequest(s: S, m: ChangeRequest): void {
     const { who, life, number } = m;
     if (m.f === 'lead') return this.#rules.transferLeadership?.(s, who);
-    if (!this.#rules.isSettled(s) || isStaleRequest(s.members, m)) return;
+    if (isStaleRequest(s.members, m)) return;
+    const hasResponded = this.#trackResponses(s, m);
+    if (!this.#rules.isSettled(s)) return;
     if (isSatisfied(s.members, m)) return notifyCompleted(s, m);
     const targetVoters = requestedVoters(s, m);
     const addedVoters = targetVoters.filter((item) => !s.members.voters.includes(item));
     const untrackedNodes = addedVoters.filter((item) => !s.peers.has(item));
-    if (untrackedNodes.length > 0) return this.#rules.addLearners(s, untrackedNodes);
+    if (untrackedNodes.length > 0) this.#rules.addPeers(s, untrackedNodes);
+    if (m.f === 'join' && this.#rules.listsLearners === true && !isMember(s.members, who))
+      return this.#addLearner(s, who, hasResponded);
     const isLagging = (item: NodeId): boolean =>
-      (s.peers.get(item)?.match ?? 0) + MAX_LEARNER_LAG < s.commit;
+      !hasResponded(item) || (s.peers.get(item)?.match ?? 0) + MAX_LEARNER_LAG < s.commit;
     if (targetVoters.length === 0 || addedVoters.some(isLagging)) return;
     const members = nextConfiguration(s.members, targetVoters, m.f === 'leave' ? [who] : []);
     // Without a live majority of the new configuration, the change could neither commit nor be undone.
-    if (!isMajority(members, (item) => isResponsive(s, item))) return;
+    if (!isMajority(members, hasResponded)) return;
     const completedRequests = [
       ...members.wishes.filter((item) => item.who !== who),
       { who, life, number },
     ];
     this.#rules.change(s, { ...members, wishes: completedRequests, epoch: members.epoch + 1 });
   }
+
+  #addLearner(s: S, id: NodeId, hasResponded: (id: NodeId) => boolean): void {
+    const { members } = s;
+    if (!isMajority(members, hasResponded)) return;
+    const learners = sortedUnique([...members.learners, id]);
+    this.#rules.change(s, { ...members, learners, epoch: members.epoch + 1 });
+  }
+}
+
+function refuse(reason: string): Result {
+  return failure('ABORTED', reason);
+}
+
+/** Responds to the pending command, if there is one. */
+function finish(s: ReconfigurableState, result: Result): void {
+  if (s.pendingChange !== null) s.out.reply(s.pendingChange.id, result, 0);
+  s.pendingChange = null;
+}
+
+function removeMember(members: Members, node: NodeId): Members {
+  const voters = members.voters.filter((id) => id !== node);
+  return nextConfiguration(members, voters, [node]);
 }
 
 /** The request number in a removal notice that no request caused. Real requests are numbered from 1. */
@@ -190,8 +273,7 @@ export function onChangeCompleted(s: ReconfigurableState, m: Omit<ChangeComplete
     s.outSince = Math.max(s.outSince, m.index);
   if (pending === null || m.life !== incarnation || m.number !== pending.number) return;
   if (pending.command.f === 'leave') s.outSince = m.index;
-  s.out.reply(pending.id, DONE, 0);
-  s.pendingChange = null;
+  finish(s, DONE);
 }
 
 /** Reports whether the node knows that it is not a member. `members` is its current configuration. */
@@ -211,7 +293,6 @@ export function servingState(s: ReconfigurableState, members: Members): MachineS
 
 /** Returns the error with which the node rejects requests, or undefined if it accepts them. */
 export function unavailableError(s: ReconfigurableState, members: Members): Result | undefined {
-  if (s.lost) return failure('LOST', 'this replica lost its disk');
   return isRemoved(s, members) ? failure('NOTMEMBER', 'this replica is no member') : undefined;
 }
 

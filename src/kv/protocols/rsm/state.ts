@@ -43,6 +43,7 @@ export function newLogState<S extends LogState>(boot: BootContext<S>) {
     clients: newPendingRequests(),
     current: false,
     pendingChange: null,
+    arrivals: [],
     outSince: 0,
   };
 }

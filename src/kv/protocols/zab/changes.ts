@@ -10,8 +10,8 @@ export const RECONFIGURATION = new Reconfiguration<ZabState>({
   // A reconfiguration may start once the previous one is committed. Unlike Raft, ZAB needs no entry of the current
   // epoch first, because a serving leader has committed all earlier epochs.
   isSettled: ({ changed, commit, members }) => changed <= commit && members.next === null,
-  // The leader need not add learners, because new nodes connect and start following by themselves.
-  addLearners() {},
+  // The leader need not add peers, because new nodes connect and start following by themselves.
+  addPeers() {},
   change: proposeConfiguration,
 });
 
