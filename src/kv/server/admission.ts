@@ -29,7 +29,7 @@ import {
 import type { InputGate } from './input-gate.ts';
 
 export interface AdmissionHost {
-  readonly gate: Pick<InputGate, 'isClosed' | 'close' | 'open'>;
+  readonly gate: Pick<InputGate<never>, 'isClosed' | 'close' | 'open'>;
   /** Called if a peer has shown that this replica was started wrongly. It must then stop. */
   onRejected(error: UserError): void;
 }
@@ -77,10 +77,10 @@ export class Admission {
   }
 
   /**
-   * Checks the flags against the directory, and stores its identity. Throws a `UserError` if they contradict it.
+   * Checks the flags against the directory. Throws a `UserError` if they contradict it.
    * @param evidence What the recovered log shows. It is undefined if the log is empty.
    */
-  async open(evidence: MemberEvidence | undefined): Promise<void> {
+  check(evidence: MemberEvidence | undefined): void {
     const options = this.#options;
     const stored = this.#stored;
     const directory = stored?.directory ?? createDirectory(options.self, evidence !== undefined);
@@ -100,8 +100,12 @@ export class Admission {
       ? isNew && options.peerListen !== undefined
       : this.#unconfirmedBy.length > 0 && (isNew || directory.origin === 'bootstrap');
     if (awaitsPeers) this.#host.gate.close();
-    if (JSON.stringify(this.#record) !== JSON.stringify(stored))
-      await writeClusterFile(options.dataDir, this.#record);
+  }
+
+  /** Stores the directory's identity, which must be durable before a peer learns it. */
+  async store(): Promise<void> {
+    if (JSON.stringify(this.#record) !== JSON.stringify(this.#stored))
+      await writeClusterFile(this.#options.dataDir, this.#record);
   }
 
   /** Resolves when everything has been stored. */

@@ -1,12 +1,11 @@
 /** Passes the inputs of clients on, or holds them in order while it is closed. */
-import type { QueuedInput } from './machine-loop.ts';
 
-export class InputGate {
-  readonly #pass: (input: QueuedInput) => void;
-  #held: QueuedInput[] | undefined;
+export class InputGate<T> {
+  readonly #pass: (input: T) => void;
+  #held: T[] | undefined;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(pass: (input: QueuedInput) => void) {
+  constructor(pass: (input: T) => void) {
     this.#pass = pass;
   }
 
@@ -14,7 +13,7 @@ export class InputGate {
     return this.#held !== undefined;
   }
 
-  submit(input: QueuedInput): void {
+  submit(input: T): void {
     if (this.#held === undefined) this.#pass(input);
     else this.#held.push(input);
   }

@@ -1,10 +1,24 @@
 import { latin1Bytes, latin1Text } from '../../base/encodings.ts';
+import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Writer } from '../../base/bytes.ts';
 import { toDataView } from '../../base/memory.ts';
-import { beginFrame, endFrame, MAX_FRAME_BYTES } from '../../cluster/wire/frames.ts';
+import {
+  beginFrame,
+  endFrame,
+  FrameReader,
+  LINK_KIND,
+  MAX_FRAME_BYTES,
+} from '../../cluster/wire/frames.ts';
+import {
+  authFrame,
+  helloFrame,
+  NONCE_BYTES,
+  proofInput,
+  readHello,
+} from '../../cluster/wire/link-control.ts';
 import { openLog } from './log.ts';
 import { PeerConnection } from './peer-connection.ts';
 import { PeerLinks } from './peer-links.ts';
@@ -51,10 +65,7 @@ function dial(): Socket {
 }
 
 /** A fake peer that performs only the handshake. */
-async function peer(
-  inc = 1,
-  id = 1,
-): Promise<{ connection: PeerConnection; socket: Socket; got: string[] }> {
+function dialAs(inc: number, id: number) {
   const socket = dial();
   const got: string[] = [];
   const up = Promise.withResolvers<void>();
@@ -70,9 +81,14 @@ async function peer(
       closed: () => up.reject(new Error('closed')),
     },
   );
-  await up.promise;
+  return { connection, socket, got, up: up.promise };
+}
+
+async function peer(inc = 1, id = 1) {
+  const dialler = dialAs(inc, id);
+  await dialler.up;
   await eventually(async () => links.up().some((l) => l.peer.inc === inc));
-  return { connection, socket, got };
+  return dialler;
 }
 
 function frame(kind: number, payload: string): Buffer {
@@ -186,10 +202,27 @@ test('accepts a dialler with a higher id even if it was not configured', async (
   links.flush();
   await eventually(async () => newcomer.got.includes('hello'));
   // The node is now known, so its earlier incarnations are rejected.
-  await expect(peer(6, 3)).rejects.toThrow('closed');
+  await dialAs(6, 3).up;
+  await eventually(async () => lines.some((line) => line.includes('earlier incarnation of n4')));
+  expect(links.up().map((l) => l.peer)).toEqual([{ id: 3, inc: 7 }]);
   await expect(peer(1, 0)).rejects.toThrow('closed');
   await expect(peer(1, 64)).rejects.toThrow('closed');
   expect(links.counters.connectionsRefused).toBe(3);
+});
+
+test('links with a build that sends no introduction', async () => {
+  const socket = dial();
+  const hello = { cluster: 'c', from: { id: 1, inc: 5 }, nonce: Buffer.alloc(NONCE_BYTES) };
+  const kinds: number[] = [];
+  const reader = new FrameReader((kind, bytes, start, end) => {
+    kinds.push(kind);
+    if (kind !== LINK_KIND.hello) return;
+    const input = proofInput('dialler', hello, readHello(bytes, start, end)!);
+    socket.write(authFrame(createHmac('sha256', SECRET).update(input).digest()));
+  });
+  socket.on('data', (chunk: Buffer) => reader.push(chunk)).write(helloFrame(hello));
+  await eventually(async () => kinds.length >= 3);
+  expect(kinds.slice(0, 3)).toEqual([LINK_KIND.hello, LINK_KIND.auth, LINK_KIND.ping]);
 });
 
 test('re-establishes all links after a new incarnation starts', async () => {

@@ -337,7 +337,7 @@ describe('connection and server commands', () => {
     ['COMMAND DOCS', /mset/],
     ['COMMAND HELP', /^\[COMMAND/],
     ['COMMAND WHAT', /^-ERR unknown subcommand/],
-    ['HERMES VIEW', '{"epoch":1,"state":"serving","members":[]}'],
+    ['HERMES VIEW', '{"memberNames":[],"epoch":1,"state":"serving","members":[]}'],
     ['HERMES PEEK', /^-ERR wrong number/],
     ['HERMES HELP', /^\[HERMES WHO .*HERMES STATUS/],
     ['HERMES WHO', /^\{"cluster":"[^"]+","name":"n\d"\}$/],

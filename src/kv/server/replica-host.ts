@@ -33,7 +33,7 @@ import { listConfiguredNodes } from './initial-members.ts';
 import { InputGate } from './input-gate.ts';
 import type { Log, Verbosity } from './log.ts';
 import { MachineCodec } from './machine-codec.ts';
-import { MachineLoop } from './machine-loop.ts';
+import { MachineLoop, type QueuedInput } from './machine-loop.ts';
 import { MemoryLimit } from './memory-limit.ts';
 import { LINK_TIMING, PeerLinks } from './peer-links.ts';
 import { ReplicaTrace } from './replica-trace.ts';
@@ -59,7 +59,7 @@ export class ReplicaHost implements Replica {
   readonly #faults: FaultPoints | undefined;
   readonly #admission: Admission;
   /** Holds the clients' requests while a peer may still reject this replica. */
-  readonly #gate = new InputGate((input) => this.#loop.enqueue(input));
+  readonly #gate = new InputGate<QueuedInput>((input) => this.#loop.enqueue(input));
   readonly #links: PeerLinks;
   readonly #clients: ClientServer;
   readonly #process = new ProcessStatus();
@@ -313,11 +313,12 @@ export class ReplicaHost implements Replica {
     if (this.#options.tracePath !== undefined) this.#openTrace(this.#options.tracePath);
     this.#boot(records);
     const evidence = this.#protocol.recallMembers?.(this.#loop.state) ?? {};
-    await this.#admission.open(records.length === 0 ? undefined : evidence);
+    this.#admission.check(records.length === 0 ? undefined : evidence);
     this.#memory.start();
     // Links are opened last so that no message is sent before everything else has started.
     if (listen !== undefined) await this.#clients.listen(listen);
     if (socket !== undefined) await this.#clients.listenOnSocket(socket, listener);
+    await this.#admission.store();
     if (this.#self.inc === FIRST_INCARNATION) await this.#endFirstBoot();
     await this.#links.open();
     this.#gate.openAfter(PEER_WAIT_MS * this.#options.timeScale);

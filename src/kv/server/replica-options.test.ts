@@ -26,7 +26,7 @@ describe('options', () => {
         [0, { host: '127.0.0.1', port: 7201 }],
         [2, { host: 'localhost', port: 7203 }],
       ]),
-      acceptors: [0, 1, 2],
+      acceptors: undefined,
       bootstrap: false,
       opTimeoutMs: 1000,
       timeScale: 1,
@@ -60,10 +60,13 @@ describe('options', () => {
     });
   });
 
-  test('require every acceptor to be a known node', () => {
+  test('require every acceptor of a new cluster to be a known node', () => {
     const newcomer = '--id 4 --data d --peers 1=127.0.0.1:1,2=127.0.0.1:2,3=127.0.0.1:3';
     expect(parse(`${newcomer} --acceptors 3,1,2`).acceptors).toEqual([0, 1, 2]);
-    expect(() => parse(`${newcomer} --acceptors 1,5`)).toThrow(/lists n5, which is neither/);
+    expect(parse(`${newcomer} --acceptors 1,5`).acceptors).toEqual([0, 4]);
+    expect(() => parse(`${newcomer} --acceptors 1,5 --bootstrap`)).toThrow(
+      /lists n5, which is neither/,
+    );
     expect(() => parse(`${newcomer} --acceptors ,`)).toThrow(/at least one/);
   });
 

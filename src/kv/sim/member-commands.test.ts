@@ -47,7 +47,7 @@ function start(protocol: Protocol, seed: number, nodes = NODES) {
     world.admin(node, line.split(' '));
     return world.stepId;
   };
-  const wait = (ms: number): void => void driver.run(world.atUs + ms * MS, () => false);
+  const wait = (ms: number): void => driver.run(world.atUs + ms * MS, () => false);
   return { world, driver, replies, status, send, wait };
 }
 
