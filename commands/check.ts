@@ -126,6 +126,10 @@ export default class CheckCommand extends HermesCommand {
       description:
         'what an outcome in the file means (ok, failed, unknown, absent or mismatch), as in ErrNoKey=absent or get:Ok:false=failed; also selects one of several readings that an unknown verdict lists',
     }),
+    join: Flags.boolean({
+      allowNo: true,
+      description: 'check the files as one history, if each holds different clients of one run',
+    }),
     'nil-read': Flags.option({
       options: ['any', 'unset'] as const,
       description:
@@ -221,7 +225,16 @@ export default class CheckCommand extends HermesCommand {
       this.note('ignoring standard input; use hermes check - to check it');
     const reports = [];
     const shouldRender = flags.report && !flags['verdict-only'];
-    for await (const fileReport of checkArguments(histories, options)) {
+    const isBatch = histories.length > 1 && flags.join !== true;
+    const results =
+      histories.length > 1 || flags.join === true
+        ? (await import('../src/checkers/analyze/check-client-files.ts')).checkFiles(
+            args.history ?? [],
+            options,
+            flags.join,
+          )
+        : checkArguments(histories, options);
+    for await (const fileReport of results) {
       if (!isFileReport(fileReport)) {
         reports.push(fileReport);
         this.note(
@@ -235,7 +248,7 @@ export default class CheckCommand extends HermesCommand {
         needsReport && located.pipe === undefined ? await writeReport(fileReport) : fileReport;
       reports.push(report);
       const line = verdictLine(checked.verdict);
-      const labeledLine = histories.length > 1 ? `${line}   ${displayPath(located.history)}` : line;
+      const labeledLine = isBatch ? `${line}   ${displayPath(located.history)}` : line;
       const isBrief = this.verbosity === 'quiet' && checked.verdict.valid === true;
       this.log(
         flags['verdict-only'] || isBrief
@@ -247,9 +260,9 @@ export default class CheckCommand extends HermesCommand {
               await readFailureContext(report),
             ),
       );
-      if (histories.length > 1 && !flags['verdict-only'] && !isBrief) this.log('');
+      if (isBatch && !flags['verdict-only'] && !isBrief) this.log('');
     }
-    if (histories.length > 1 && !flags['verdict-only']) this.log(countVerdicts(reports));
+    if (isBatch && !flags['verdict-only']) this.log(countVerdicts(reports));
     const page = reports.filter(isFileReport).find((report) => report.page !== undefined)?.page;
     if (flags.open) await this.browse(page ?? (await findReport(histories[0], store)));
     const document = combineDocuments(reports);

@@ -57,6 +57,8 @@ export interface CheckRequest extends LinearizableRequest, Omit<TransactionsRequ
   readonly allowDuplicates?: boolean | undefined;
   /** For `total-queue`, whether the element of a failed enqueue may be dequeued. */
   readonly allowFailedEnqueues?: boolean | undefined;
+  /** For sets and queues without marked final reads, whether the last read of each client is final. By default, it is inferred. */
+  readonly lastReadsFinal?: boolean | undefined;
   /** Locates an exception from a custom model. The caller supplies it, because it needs the file system's paths. */
   readonly locateException?: LocateException | undefined;
 }
@@ -172,7 +174,7 @@ function runChecker(check: Check, locate: LocateException | undefined): Verdict 
   }
 }
 
-/** Overrides the header fields that the `bank`, `total-queue` and session checkers read. */
+/** Overrides the header fields that the `bank`, set, `total-queue` and session checkers read. */
 function withPropertyOptions(
   history: History,
   request: CheckRequest,
@@ -185,6 +187,7 @@ function withPropertyOptions(
     lossyDequeues: request.lossyDequeues,
     allowDuplicates: request.allowDuplicates,
     allowFailedEnqueues: request.allowFailedEnqueues,
+    lastReadsFinal: request.lastReadsFinal,
   });
   return { ...history, header: { ...history.header, ...options } };
 }

@@ -3,6 +3,7 @@ import { given } from '../base/given.ts';
 import type { HistoryEvent } from '../history/event.ts';
 import { TXN_KINDS, isTxnKind } from '../history/columnar/txns.ts';
 import { isWriting } from '../history/written.ts';
+import { findFittingName } from './fitting-names.ts';
 import { inferKind } from './elle/txns.ts';
 import { MODEL_NAMES, OPERATIONS, isModelName } from './models/models.ts';
 
@@ -21,8 +22,8 @@ const PROPERTY_OPERATIONS: ReadonlyMap<string, string> = new Map([
 ]);
 
 /**
- * Returns a flag that may make the operations checkable. `--map` helps only if it completes a pair of operations, and an
- * operation that stores a value needs an argument.
+ * Returns a flag that may make the operations checkable. `--map` helps only if it completes a pair of operations, an
+ * operation that stores a value needs an argument, and the results must fit.
  */
 function suggestFlag(
   events: readonly HistoryEvent[],
@@ -33,13 +34,16 @@ function suggestFlag(
   const pair = OPERATION_PAIRS.find((each) => each.filter((f) => names.has(f)).length === 1);
   const missing = pair?.find((f) => !names.has(f)) ?? (names.size === 1 ? 'write' : undefined);
   if (missing === undefined || unsupported.length !== 1) return undefined;
+  const name = unsupported[0] as string;
   const hasArgument = events.some(
-    ({ type, f, value }) => type === 'invoke' && f === unsupported[0] && value !== null,
+    ({ type, f, value }) => type === 'invoke' && f === name && value !== null,
   );
-  return hasArgument || !isWriting(missing) ? ['map', `${missing}=${unsupported[0]}`] : undefined;
+  if (!hasArgument && isWriting(missing)) return undefined;
+  const fitting = findFittingName(events, name, missing, pair ?? ['write', 'read']);
+  return fitting === undefined ? undefined : ['map', `${fitting}=${name}`];
 }
 
-const OPERATION_PAIRS = [
+const OPERATION_PAIRS: readonly (readonly [update: string, read: string])[] = [
   ['acquire', 'release'],
   ['enqueue', 'dequeue'],
   ['push', 'pop'],

@@ -40,6 +40,8 @@ export interface ReadHistory {
    * instead of being normalized.
    */
   readonly hasHeader: boolean;
+  /** Set for the columns of Jepsen's `history.txt` and `jepsen.log`, which cannot mark a read as final. */
+  readonly isTextForm?: true;
   /** The names of the events' properties that satisfy `isAnnotation`. */
   readonly annotations?: ReadonlySet<string> | undefined;
   /** The reader's notes, for example about a truncated line or a missing header. */

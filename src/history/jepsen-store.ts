@@ -7,7 +7,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { UserError } from '../base/user-error.ts';
 
 /** The files in a Jepsen test directory that contain the whole history, most detailed first. */
-const HISTORY_FILES = [
+export const HISTORY_FILES = [
   'history.edn',
   'history.edn.gz',
   'history.txt',

@@ -50,7 +50,8 @@ export async function spool(pipe: string): Promise<string> {
   }
 }
 
-function createSpoolDirectory(): string {
+/** Creates a temporary directory that is removed when the process exits. */
+export function createSpoolDirectory(): string {
   for (const name of readdirSync(largeTempDirectory()))
     if (
       name.startsWith(DIRECTORY_PREFIX) &&

@@ -174,6 +174,8 @@ export interface Located {
    * process exits.
    */
   readonly pipe?: string;
+  /** The files that were joined into the temporary `history`. `pipe` then lists them for display. */
+  readonly parts?: readonly string[];
 }
 
 /**
@@ -233,15 +235,20 @@ async function locateJepsen(directory: string): Promise<Located | undefined> {
 
 /** Returns the only file in a directory that may be a history. Throws a `UserError` if there are several. */
 async function onlyFileIn(directory: string): Promise<Located | undefined> {
-  const names = (await readdir(directory)).filter((name) => HISTORY_FILE.test(name));
-  const [only, ...others] = names.toSorted();
+  const [only, ...others] = await listHistoryFiles(directory);
   if (only === undefined) return undefined;
   if (others.length === 0) return { history: resolve(directory, only) };
   const ellipsis = others.length > 3 ? ', …' : '';
+  const command = `hermes check ${shellQuote(directory).replace(/\/$/, '')}/*${extname(only)}`;
   throw new UserError(
     `${directory} contains several files that may be histories: ${[only, ...others.slice(0, 3)].join(', ')}${ellipsis}.`,
-    `Specify one of them, or check all: hermes check ${shellQuote(directory).replace(/\/$/, '')}/*${extname(only)}`,
+    `Specify one of them, or check all: ${command}\nIf each holds different clients of one run, add --join.`,
   );
+}
+
+/** Returns the sorted names of the files in a directory that may be histories. */
+export async function listHistoryFiles(directory: string): Promise<string[]> {
+  return (await readdir(directory)).filter((name) => HISTORY_FILE.test(name)).sort();
 }
 
 const HISTORY_FILE = /^[^.].*\.(?:jsonl|json|edn|log|txt|csv|tsv)(?:\.gz)?$/;
@@ -292,7 +299,7 @@ export function runsIn(directory: string): Promise<string[]> {
   return findDirectories(/^\d{8}T\d{6}Z-/, directory, false);
 }
 
-async function fileKind(path: string): Promise<'file' | 'directory' | 'pipe' | undefined> {
+export async function fileKind(path: string): Promise<'file' | 'directory' | 'pipe' | undefined> {
   const found = await stat(path).catch(() => undefined);
   if (found === undefined) return undefined;
   return found.isFile() ? 'file' : found.isDirectory() ? 'directory' : 'pipe';

@@ -6,6 +6,7 @@ import { shellQuote } from '../../base/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
 import { getDefaultStepLimit } from '../linearizability/frontier/limits.ts';
 import type { Unknown } from '../verdict.ts';
+import { findJepsenRun } from '../../history/jepsen-run.ts';
 import { type Located, locate } from '../../history/store.ts';
 import {
   type CheckDocument,
@@ -51,19 +52,29 @@ export interface FileFailure {
 /** Checks one history in the worker of `checker`, or in a new worker. Throws a `UserError` for invalid input. */
 export async function checkArgument(
   argument: string | undefined,
-  { store, limits, typed = [], ...jobOptions }: CheckOptions,
+  options: CheckOptions,
   checker?: FileChecker,
 ): Promise<FileReport> {
-  const location = await locate(argument, store);
+  return checkLocated(await locate(argument, options.store), argument, options, checker);
+}
+
+/** Checks the history that an argument refers to. */
+export async function checkLocated(
+  location: Located,
+  argument: string | undefined,
+  { store: _, limits, typed = [], ...jobOptions }: CheckOptions,
+  checker?: FileChecker,
+): Promise<FileReport> {
   const path = location.history;
-  const job = { ...jobOptions, path };
+  const job = { ...jobOptions, path, jepsenRun: await findJepsenRun(path) };
   const ofHistory = await (checker === undefined ? checkFile(job, limits) : checker.check(job));
   const { verdict } = ofHistory;
   rejectInapplicableFlags(job, ofHistory, displayPath(path));
   const isHistoryNamed = argument !== undefined && basename(argument) === basename(path);
   const result = await addRunFindings(ofHistory, location.run, isHistoryNamed);
   const file = location.pipe ?? path;
-  const command = `hermes check ${file === '/dev/stdin' ? '-' : shellQuote(file)}`;
+  const words = (location.parts ?? [file === '/dev/stdin' ? '-' : file]).map(shellQuote);
+  const command = `hermes check ${words.join(' ')}`;
   const again = [command, ...typed].join(' ');
   const limitFlag = verdict.valid === 'unknown' ? higherLimitFlag(verdict, job, limits) : undefined;
   const [raisedFlag] = limitFlag?.split(' ') ?? [];

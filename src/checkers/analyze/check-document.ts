@@ -9,6 +9,7 @@ import type { Verdict } from '../verdict.ts';
 import type { HistoryHeader } from '../../history/event.ts';
 import { type VerdictDocument, verdictPart } from './verdict-document.ts';
 import type { CheckJob, CheckResult } from './check-types.ts';
+import { describeSources } from './logged-options.ts';
 
 export interface CheckDocument extends VerdictDocument {
   readonly file: string;
@@ -108,12 +109,11 @@ function rejectUnusedPropertyFlags(
 }
 
 /** Returns notes on the flags and defaults that affected how the history was interpreted. */
-export function describeChoices(
-  { request, independent, initials }: CheckJob,
-  { verdict, shown }: CheckResult,
-): string[] {
+export function describeChoices(job: CheckJob, result: CheckResult): string[] {
+  const { request, independent, initials } = job;
+  const { verdict, shown } = result;
   const { initial, nilRead, failedCas } = request;
-  const notes: string[] = [];
+  const notes = describeSources(job, result);
   if (initials !== undefined) notes.push(`initial values: ${JSON.stringify(initials)} (--init)`);
   else if (initial !== undefined) notes.push(`initial value: ${JSON.stringify(initial)} (--init)`);
   else if (

@@ -7,6 +7,7 @@ import { DEFAULT_CHECKERS, hasCustomChecks } from '../check-names.ts';
 import type { CheckProgress } from '../linearizable.ts';
 import type { ColumnarHistory } from '../../history/columnar/columnar-history.ts';
 import { readEvents, readColumnar } from '../../history/read-columnar.ts';
+import { isConvergent } from '../../history/import/importer.ts';
 import { isMaelstromRun } from '../../history/maelstrom-run.ts';
 import { converterFor } from '../../history/conventions/canonical-text.ts';
 import { parseAlternativeSyntax } from './initial-values.ts';
@@ -15,6 +16,7 @@ import { type Txns, isTxnKind } from '../../history/columnar/txns.ts';
 import { RegisterCheck, modelNote } from './check-registers.ts';
 import type { Helpers } from './parallel-keys.ts';
 import { describeReading, withoutOrder } from './interpretation-notes.ts';
+import { selectModels, selectWorkload } from './logged-options.ts';
 import { OutcomeTally } from './outcome-tally.ts';
 import { isPath } from './user-modules.ts';
 import { decline, Declined } from '../decline.ts';
@@ -63,6 +65,7 @@ async function checkFast(
     decline('the model is not a register');
   if (request.checkers?.some((name) => !DEFAULT_CHECKERS.includes(name)))
     decline('additional checkers were requested');
+  if (isConvergent(selectWorkload(job))) decline('the logged workload has its own checker');
   if (job.initials !== undefined) decline('--init has a value per key');
   if (parseAlternativeSyntax(request.initial) !== undefined)
     decline('the value of --init is ambiguous');
@@ -89,10 +92,12 @@ async function checkFast(
 }
 
 async function checkTransactions(
-  { path, request, model, verdictOnly, timedOut }: CheckJob,
+  job: CheckJob,
   history: ColumnarHistory,
   txns: Txns,
 ): Promise<CheckResult> {
+  const { path, model, verdictOnly, timedOut } = job;
+  const request = { ...job.request, consistencyModels: selectModels(job) };
   if (history.final.length > 0) decline('the transactions are followed by replica samples');
   const { checkColumnarTxns } = await import('../elle/check-columnar-txns.ts');
   const startTime = performance.now();

@@ -5,6 +5,7 @@ import type { History } from '../../history/event.ts';
 import type { ColumnMap } from '../../history/import/importer.ts';
 import type { Independent } from '../../history/independent.ts';
 import type { Initials } from '../../history/initial-writes.ts';
+import type { JepsenRun } from '../../history/jepsen-run.ts';
 import type { TimeoutPolicy } from '../../history/timed-out.ts';
 
 /** The answers to questions about a file, by the names that `--assume` uses. */
@@ -41,6 +42,10 @@ export interface CheckJob {
    * inferred from the operations.
    */
   readonly model?: string | undefined;
+  /** What the other files of a Jepsen test directory say about the history. The flags take precedence. */
+  readonly jepsenRun?: JepsenRun | undefined;
+  /** Whether the file is a concatenation of several, so that the order of its lines means nothing. */
+  readonly isJoined?: boolean | undefined;
 }
 
 export interface OutcomeCounts {

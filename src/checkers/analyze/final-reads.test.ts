@@ -5,7 +5,7 @@ import { type Random, random } from '../../base/random.ts';
 import { checkText, rows } from './external.case.ts';
 
 interface Operation {
-  readonly process: number;
+  readonly process: number | 'nemesis';
   readonly f: string;
   readonly value: unknown;
   readonly result?: unknown;
@@ -233,15 +233,13 @@ test.each(['set', 'set-full'])(
   },
 );
 
-test('set-full finds a loss that many unmarked reads confirm, although the last one failed', async () => {
+test('no number of unmarked reads replaces a last one that failed', async () => {
   const read: Operation = { process: 1, f: 'read', value: null, result: [] };
-  const check = (reads: number): Promise<string> => {
-    const operations = [{ process: 0, ...add(1) }, ...Array<Operation>(reads).fill(read)];
-    const request = { checkers: ['set-full'] };
-    return checkText(format([...operations, { ...read, type: 'fail' }]), { request });
-  };
-  expect(await check(49)).toMatch(/^unknown\n.*may be stale/);
-  expect(await check(50)).toMatch(/^false\nlost/);
+  const operations = [{ process: 0, ...add(1) }, ...Array<Operation>(60).fill(read)];
+  const text = format([...operations, { ...read, type: 'fail' }]);
+  expect(await checkText(text, { request: { checkers: ['set-full'] } })).toMatch(
+    /^unknown\n.*may be stale/,
+  );
 });
 
 describe.each([
@@ -259,6 +257,21 @@ describe.each([
   /** A set still has the elements that were read, whereas a queue does not. */
   const lacking = f === 'add' ? read(1) : read();
   const stale = [update(1), read(), read(1), update(2)];
+  /** Many updates keep their mean interval short, so that only the lag of two seconds requires a longer pause. */
+  const burst = Array.from({ length: 20 }, (_, i) => 10 + i);
+  const slow = [
+    update(1),
+    { ...read(), pause: 2 },
+    read(1),
+    ...burst.flatMap((n) => (f === 'add' ? [update(n)] : [update(n), read(n)])),
+    update(2),
+  ];
+  const fault = (action: string, pause = 0): Operation => ({
+    process: 'nemesis',
+    f: `${action}-partition`,
+    value: null,
+    pause,
+  });
   const check = (...operations: Operation[]): Promise<string> =>
     checkText(format(operations), { request: { checkers: [checker] } });
 
@@ -266,20 +279,34 @@ describe.each([
     ['the last read, if none was stale', [update(1), read()]],
     ['two reads before an update, if none was stale', [update(1), read(), read(), update(2)]],
     ['a read after a pause', [...stale, { ...lacking, pause: 10 }]],
-    ['50 reads', [...stale, ...Array<Operation>(50).fill(lacking), update(3)]],
+    ['a read after three times the lag', [...slow, { ...lacking, pause: 6.5 }]],
+    [
+      'a read after a pause that follows a fault',
+      [...stale, fault('start'), fault('start'), fault('stop'), { ...lacking, pause: 10 }],
+    ],
   ])('finds a loss in %s, and states its assumption', async (_, operations) => {
     expect(await check(...operations)).toMatch(/^false\nlost .*taken as the final one/);
   });
 
   test.each<[string, Operation[]]>([
     ['one read before an update', [update(1), read(), update(2)]],
-    ['49 reads after a stale one', [...stale, ...Array<Operation>(49).fill(lacking)]],
+    ['many fast reads after a stale one', [...stale, ...Array<Operation>(60).fill(lacking)]],
+    ['many reads before an update', [...stale, ...Array<Operation>(60).fill(lacking), update(3)]],
+    ['a read within three times the lag', [...slow, { ...lacking, pause: 5.5 }]],
+    ['a read during a fault', [...stale, fault('start'), { ...lacking, pause: 10 }]],
+    ['a read right after a fault', [...stale, fault('start'), fault('stop', 10), lacking]],
     [
       'a read at the pace of a slow test',
       [...stale, lacking].map((each) => ({ ...each, pause: 2 })),
     ],
-  ])('finds no loss in %s', async (_, operations) => {
-    expect(await check(...operations)).toMatch(/^unknown\n.*may be stale/);
+  ])('finds no loss in %s, unless the user assumes that it is final', async (_, operations) => {
+    expect(await check(...operations)).toMatch(
+      /^unknown\n.*may be stale.*--assume final-reads=yes/,
+    );
+    const options = { request: { checkers: [checker] }, assumptions: { 'final-reads': 'yes' } };
+    expect(await checkText(format(operations), options)).toMatch(
+      /^false\nlost .*assumed to be final/,
+    );
   });
 });
 
@@ -306,11 +333,58 @@ describe('a final poll', () => {
 
   test.each<[string, Operation[]]>([
     ['asked for another log', [send, { ...seek, value: [3] }, poll]],
-    ['has no result', [send, seek, { ...poll, result: [['poll']] }]],
     ['began before the send', [seek, poll, send]],
     ['is followed by one that failed', [send, seek, poll, { ...poll, type: 'fail' }]],
   ])('shows nothing if it %s', async (_, operations) => {
     expect(await checkText(format(operations))).toMatch(/^unknown\n.*no final poll/);
+  });
+});
+
+test('a poll without a result may have returned the message that later polls skip', async () => {
+  const entries = [0, 1, 2].map((offset) => [offset, 10 + offset]);
+  const sends = entries.map((entry) => ({
+    process: 0,
+    f: 'send',
+    value: [['send', 'k', entry[1]]],
+    result: [['send', 'k', entry]],
+  }));
+  const bare: Operation = { process: 1, f: 'poll', value: [['poll']] };
+  const poll = (offset: number): Operation => ({
+    ...bare,
+    result: [['poll', { k: [entries[offset]] }]],
+  });
+  expect(await checkText(format([...sends, poll(0), bare, poll(2)]))).toMatch(
+    /^unknown\n.*without a recorded result.*history\.txt/,
+  );
+  expect(await checkText(format([bare, ...sends, poll(0), poll(2)]))).toMatch(
+    /^false\n[^]*lost-write/,
+  );
+  expect(await checkText(format([...sends, poll(0), poll(1), poll(2), bare]))).toMatch(/^true/);
+});
+
+describe.each(['set', 'set-full'])('%s, with marked final reads,', (checker) => {
+  const final = (process: number, result: number[]): Operation => ({
+    process,
+    f: 'read',
+    value: null,
+    result,
+    fields: FINAL,
+  });
+  const check = (...reads: Operation[]): Promise<string> =>
+    checkText(format([{ process: 0, ...add(1) }, ...reads]), { request: { checkers: [checker] } });
+
+  test('requires the element of every client, and says if Jepsen does not', async () => {
+    expect(await check(final(1, []), final(2, [1]))).toMatch(
+      /^false\nlost .*Jepsen's checker would pass/,
+    );
+    expect(await check(final(2, [1]), final(1, []))).toMatch(/^false\nlost (?!.*Jepsen)/);
+  });
+
+  test('takes the last successful one of a client', async () => {
+    expect(await check(final(1, []), final(1, [1]), final(2, [1]))).toMatch(/^true/);
+    expect(await check(final(1, []), { ...final(1, []), type: 'fail' }, final(2, [1]))).toMatch(
+      /^false/,
+    );
   });
 });
 

@@ -100,6 +100,22 @@ export function withCausalModel(
   };
 }
 
+/** Whether the last read of each client is final. */
+export const FINAL_READS = { id: 'final-reads', answers: ['no', 'yes'] } as const;
+
+/**
+ * Returns the user's answer for a set or a queue. Its checker finds out in one pass whether the verdict depends on that answer, so
+ * the history is not checked again for each.
+ */
+export function assumeLastReadsFinal(
+  names: ReadonlySet<string>,
+  reading: Reading,
+): boolean | undefined {
+  if (!['add', 'append', 'enqueue'].some((f) => names.has(f))) return undefined;
+  const answer = reading.assumed(FINAL_READS.id, FINAL_READS.answers);
+  return answer && answer === 'yes';
+}
+
 /**
  * Only Knossos's registers let nil match any value. From a set, a list or a counter, nil means either that it was empty
  * or that the client recorded no result.

@@ -9,9 +9,10 @@ import { requestedCheckers } from '../check-names.ts';
 import type { CheckSettings } from '../walk-anomaly.ts';
 import type { CheckJob } from './check-types.ts';
 import { chooseModel, modelOfReadableKeys } from './choose-model.ts';
-import { importForCheck } from './import/importer.ts';
+import { completeResults, importForCheck } from './import/importer.ts';
 import {
   applyInitialValues,
+  assumeLastReadsFinal,
   chooseNilRead,
   getKeyOptions,
   type Interpretation,
@@ -20,6 +21,7 @@ import {
   withCausalModel,
 } from './interpretation.ts';
 import { describeReading, interpretationNotes } from './interpretation-notes.ts';
+import { selectModels } from './logged-options.ts';
 import { orderChoices, type Reading } from './reading.ts';
 
 interface PreparedHistory extends Pick<
@@ -38,7 +40,15 @@ export async function prepareHistory(
   onRead?: ReadOptions['onRead'],
 ): Promise<PreparedHistory> {
   const { path, map, timedOut } = job;
-  const read = await readHistory(path, { map, timedOut, onRead, ...orderChoices(reading) });
+  const recorded = await readHistory(path, {
+    map,
+    timedOut,
+    onRead,
+    isJoined: job.isJoined,
+    workload: job.jepsenRun?.workload,
+    ...orderChoices(reading),
+  });
+  const read = await completeResults(recorded, job);
   const interpretation = read.hasHeader
     ? takeLiterally(read, job, reading)
     : importForCheck(read, job, reading);
@@ -55,7 +65,11 @@ export async function prepareHistory(
   return {
     history,
     initials,
-    request,
+    request: {
+      ...request,
+      consistencyModels: selectModels({ ...job, request }),
+      lastReadsFinal: assumeLastReadsFinal(names, reading),
+    },
     summary: read.hasHeader ? undefined : describeReading(checkName, names, reading.facts),
     notes: [
       ...interpretation.notes,

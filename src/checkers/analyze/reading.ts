@@ -112,16 +112,21 @@ export async function checkReadings(
   }
   const outcomes = checked.map(({ reading, result }) => {
     const flags = new Set([...reading.choices.values()].map(({ selector }) => selector));
-    const verdict = { true: 'valid', false: 'invalid', unknown: 'unknown' }[
-      `${result.verdict.valid}`
-    ];
-    return `${verdict} with ${[...flags].slice(0, 4).join(' ')}${flags.size > 4 ? ' …' : ''}`;
+    return `${nameVerdict(result.verdict)} with ${[...flags].slice(0, 4).join(' ')}${flags.size > 4 ? ' …' : ''}`;
   });
   const more = pending.length > checked.length ? '; further readings were not checked' : '';
+  // A reading may itself depend on an assumption, which the user then needs too.
+  const [nested = ''] = checked.flatMap(({ result: { verdict } }) =>
+    verdict.valid === 'unknown' && verdict.reason === 'ambiguous' ? ` ${verdict.why}` : [],
+  );
   return asAmbiguous(
     first.result,
-    `The file has several plausible readings. The history is ${outcomes.join('; ')}${more}.`,
+    `The file has several plausible readings. The history is ${outcomes.join('; ')}${more}.${nested}`,
   );
+}
+
+export function nameVerdict({ valid }: Verdict): string {
+  return { true: 'valid', false: 'invalid', unknown: 'unknown' }[`${valid}`];
 }
 
 /** Returns why a verdict does not hold, if it depends on a part of the file that was not understood. */
@@ -164,7 +169,8 @@ function alternatives({ choices, answers }: Reading, { valid }: Verdict): Assump
     : branches;
 }
 
-function asAmbiguous(result: CheckResult, why: string): CheckResult {
+/** Replaces the verdict of a result, and drops its evidence. */
+export function asAmbiguous(result: CheckResult, why: string): CheckResult {
   const { checker, operations, keys, checkMs = 0 } = result.verdict;
   return {
     ...result,

@@ -7,7 +7,7 @@ import { type Call, isPut, isIndeterminate, valueId } from '../calls.ts';
 import { type Conflict, type Interleaved, actsAsRead, isObservation } from './conflict.ts';
 import { ValueIndex } from '../value-index.ts';
 import { replacedValues } from './weaken.ts';
-import { joinList } from '../../base/format.ts';
+import { joinList, plural } from '../../base/format.ts';
 
 /**
  * Explains a conflict in one paragraph. The conflict refers to indices in `calls`. If `calls` is a subset of the key's
@@ -78,10 +78,8 @@ export function explainConflict(
     }
     case 'forked':
       return explainForked(op(conflict.first), op(conflict.second));
-    case 'too-few': {
-      const call = op(conflict.op);
-      return `${describeCall(call)} ${describeOutcome(call)}. That result requires ${conflict.needed} earlier updates, but only ${conflict.called} had been invoked early enough to precede the operation.`;
-    }
+    case 'too-few':
+      return explainTooFew(op(conflict.op), conflict.needed, conflict.called);
     case 'exhausted':
       return `${describeCall(op(conflict.op))} ${describeOutcome(op(conflict.op))}, ${NO_ORDER}`;
   }
@@ -107,6 +105,13 @@ export function explainWindow(calls: readonly Call[], last: Call): string {
   return `${describeCall(last)} ${describeOutcome(last)}. Whatever the key held at ${formatMoment(first.invoke)}, no order of the subsequent operations produces that result${observationsClause}.`;
 }
 
+/** Both counts include the operation itself if it is an update. */
+function explainTooFew(call: Call, needed: number, called: number): string {
+  const own = ['add', 'append'].includes(call.invoke.f) ? 1 : 0;
+  const invoked = called === own ? 'none' : `only ${called - own}`;
+  return `${describeCall(call)} ${describeOutcome(call)}. That result requires ${plural(needed - own, 'earlier update')}, but ${invoked} had been invoked early enough to precede the operation.`;
+}
+
 function explainPhantom(calls: readonly Call[], call: Call): string {
   const value = observedValue(call);
   const outcomeText =
@@ -116,6 +121,8 @@ function explainPhantom(calls: readonly Call[], call: Call): string {
   const failedWrite = calls.find((each) => each.end?.type === 'fail' && writes(each, value));
   if (failedWrite !== undefined)
     return `${describeCall(call)} ${outcomeText}, but ${describeCall(failedWrite)} failed, so it must not have taken effect.`;
+  if (!isObservation(call) && writes(call, value))
+    return `${describeCall(call)} ${outcomeText}, but no other operation wrote that value to this key, so this one may have taken effect twice.`;
   return `${describeCall(call)} ${outcomeText}, but that value was never written to this key.`;
 }
 

@@ -7,7 +7,7 @@ import type { History } from '../../history/event.ts';
 import type { Call } from '../calls.ts';
 import { pairCalls } from '../pair-calls.ts';
 import { type Unreadable, readablePart } from '../unreadable.ts';
-import type { Anomaly, VerdictBase, Verdict } from '../verdict.ts';
+import type { Anomaly, Unknown, VerdictBase, Verdict } from '../verdict.ts';
 import { REPORTED_MAX } from './findings.ts';
 import type { Calls, Evidence, Property, PropertyOutcome } from './property.ts';
 import { runSelfCheck } from './self-check.ts';
@@ -30,7 +30,7 @@ export function checkProperty(
     properties: [{ name, valid, demands: property.demands, figures: found.figures }],
     onlyProperties: true,
   });
-  const unknown = (reason: 'not-applicable' | 'nothing-to-check' | 'crashed-check', why: string) =>
+  const unknown = (reason: Unknown['reason'], why: string) =>
     ({ ...baseVerdict('unknown'), valid: 'unknown', reason, why: `${name}: ${why}` }) as const;
   if (found.anomalies.length > 0) {
     const anomalies = found.anomalies.slice(0, REPORTED_MAX);
@@ -42,6 +42,7 @@ export function checkProperty(
       );
     return { ...baseVerdict(false), valid: false, anomalies };
   }
+  if (found.ambiguity !== undefined) return unknown('ambiguous', found.ambiguity);
   if (found.inapplicable !== undefined) return unknown('not-applicable', found.inapplicable);
   if (found.observed === 0)
     return unknown(
@@ -60,12 +61,12 @@ export function checkProperty(
 
 /** Returns the part of the history that the property can interpret. */
 function readableCalls(
-  { header, all }: Calls,
+  recorded: Calls,
   property: Property,
   unreadable: readonly Unreadable[],
 ): Calls {
   const { mayRefute } = property;
-  const readable = { header, all: readablePart(unreadable, property)(all) };
+  const readable = { ...recorded, all: readablePart(unreadable, property)(recorded.all) };
   if (mayRefute === undefined) return readable;
   const byKey = Map.groupBy(unreadable, ({ call }) => call.invoke.key);
   const isRefutable = (type: string, last: Call): boolean =>
@@ -84,12 +85,13 @@ function withUnreadable(
   if (first === undefined) return found;
   const metrics = found.anomalies.length > 0 && found.figures;
   const figures = { ...metrics, unreadable: unreadable.length };
-  return { ...found, figures, inapplicable: first.why };
+  const { observed, keys, anomalies } = found;
+  return { observed, keys, anomalies, figures, inapplicable: first.why };
 }
 
 /** Pairs the events of a history into operations. Throws `MalformedHistory` if its events cannot be paired. */
-export function toCalls({ header, events }: History): Calls {
-  return { header, all: pairCalls(events, () => undefined)[0]?.calls ?? [] };
+export function toCalls({ header, events, nemesis }: History): Calls {
+  return { header, nemesis, all: pairCalls(events, () => undefined)[0]?.calls ?? [] };
 }
 
 /** Returns the reason why a reported anomaly is not real, or undefined if the property's verifier confirms them all. */

@@ -122,13 +122,19 @@ export class SetHistory {
       const type = added.length === 0 ? 'unexpected' : 'duplicate';
       findings.add(type, read, () => {
         const seen = `${describeInvocation(read)} contains ${JSON.stringify(element)}`;
+        const add = added[0] ?? this.#findIneffectiveAdd(element);
         const why =
           added.length === 0
-            ? `${seen}, which was never added or whose add failed.`
+            ? `${seen}, ${explainUnexpected(add)}.`
             : `${seen} ${countOccurrences(read, element)} times, but it was added ${added.length === 1 ? 'once' : `${added.length} times`}.`;
-        return keyAnomaly(type, why, [...added.slice(0, 1), read], { element });
+        return keyAnomaly(type, why, add === undefined ? [read] : [add, read], { element });
       });
     }
+  }
+
+  /** Returns the first add of a value that a read returned too early, or although that add failed. */
+  #findIneffectiveAdd(value: Value): Call | undefined {
+    return this.calls.find((call) => isAdd(call) && isSameValue(call.invoke.value, value));
   }
 
   #addsBefore(rank: number, value: Value): Call[] {
@@ -138,6 +144,13 @@ export class SetHistory {
       adds.push(this.calls[at] as Call);
     return adds;
   }
+}
+
+function explainUnexpected(add: Call | undefined): string {
+  if (add === undefined) return 'which was never added';
+  return isFailed(add)
+    ? `but ${describeInvocation(add)} failed, so it must not have taken effect`
+    : `but ${describeInvocation(add)} began only after the read had completed`;
 }
 
 /** Yields the set of each key, one at a time, so that the indexes of only one key are in memory. */
@@ -174,27 +187,22 @@ export function sampleSet({ header, all }: Calls, size: number): Calls {
 }
 
 /**
- * Returns a copy of the history in which the reads omit an element that was acknowledged before they began. Returns
+ * Returns a copy of the history in which the read omits an element that was acknowledged before it began. Returns
  * undefined if no such element satisfies `eligible`.
  */
 export function withLostElement(
   calls: Calls,
   set: SetHistory,
-  reads: readonly Call[],
+  read: Call,
   eligible: (value: Value) => boolean = () => true,
 ): Calls | undefined {
-  const [read] = reads;
-  if (read === undefined) return undefined;
   const values = itemsOf(read.end?.value);
   const lost = values.find((value) => {
     const add = set.acknowledgment(set.elements.find(value));
     return add !== undefined && add.ret < read.call && eligible(value);
   });
   if (lost === undefined) return undefined;
-  return reads.reduce((copy, each) => {
-    const value = itemsOf(each.end?.value).filter((item) => !isSameValue(item, lost));
-    return withResult(copy, each, { value });
-  }, calls);
+  return withResult(calls, read, { value: values.filter((item) => !isSameValue(item, lost)) });
 }
 
 /** Selects the reads, and the adds of the elements that the anomalies are about. */
@@ -221,11 +229,6 @@ export function verifyUnexpected({ calls, anomaly, last: read }: Evidence): stri
   return times > added
     ? undefined
     : `the read contains the element ${times} times, and the element was added ${added} times`;
-}
-
-/** Explains why an element that only a possibly stale read lacks prevents a pass. */
-export function explainUnproved(element: Value, read: Call): string {
-  return `${describeInvocation(read)} lacks ${JSON.stringify(element)}, but it may be stale and no read that is marked as final succeeded, so a loss cannot be ruled out.`;
 }
 
 /**

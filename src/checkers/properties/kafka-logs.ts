@@ -7,6 +7,7 @@ import { minusOnes } from '../../base/int-list.ts';
 import { type Call, type Id, isOk } from '../calls.ts';
 import { FinalPolls } from './kafka-final-polls.ts';
 import type { LogFindings } from './kafka-findings.ts';
+import { lacksPollResult } from './kafka-operations.ts';
 import { type LogRecord, type LogRecords, forEachRecord } from './kafka-records.ts';
 import { nameOperation } from './property.ts';
 import { NONE, ValueIndex } from '../value-index.ts';
@@ -18,6 +19,8 @@ export class Logs {
   readonly size: number;
   /** The number of acknowledged messages that no poll returned, and that none had to return. */
   unpolled = 0;
+  /** The number of committed messages that only a poll without a recorded result may have returned. */
+  unrecorded = 0;
   readonly #findings: LogFindings;
   /** Whether a message that was never polled is an anomaly. If the history has final reads, they decide instead. */
   readonly #reportsUnseen: boolean;
@@ -129,7 +132,15 @@ export class Logs {
     const finals = new FinalPolls(records.calls);
     const highest = this.#findHighest(() => true);
     const highestFinal = this.#findHighest((poll) => finals.has(poll));
+    const unrecordedUntil = records.calls
+      .filter(({ end }) => lacksPollResult(end))
+      .reduce((latest, { ret }) => Math.max(latest, ret), -1);
     for (const send of undelivered) {
+      // A poll without a result may have returned any message whose send had begun.
+      if (records.callOf(send).call < unrecordedUntil) {
+        this.unrecorded++;
+        continue;
+      }
       const key = records.keyOf(send);
       const passing = highest[key] as number;
       const isDoubtful =

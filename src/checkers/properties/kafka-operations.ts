@@ -46,9 +46,17 @@ export function hasPoll({ invoke: { f, value } }: Call): boolean {
   );
 }
 
-/** Returns whether an indeterminate operation may have polled messages that the history does not list. */
+/** Returns whether an operation may have polled messages that the history does not list. */
 export function isUnrecordedPoll(call: Call): boolean {
-  return call.end?.type === 'info' && hasPoll(call) && polledLogs(call).length === 0;
+  if (call.end?.type !== 'info') return lacksPollResult(call.end);
+  return hasPoll(call) && polledLogs(call).length === 0;
+}
+
+/** Returns whether a poll succeeded, but completed as `[:poll]`, which is not the same as an empty result. */
+export function lacksPollResult(end: Call['end']): boolean {
+  const isBare = (micro: Value): boolean =>
+    Array.isArray(micro) && micro.length === 1 && micro[0] === 'poll';
+  return end?.type === 'ok' && itemsOf(end.value).some(isBare);
 }
 
 /** Returns the `[key entries]` pairs that an operation polled. */

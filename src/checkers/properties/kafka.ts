@@ -67,7 +67,7 @@ export const kafka: Property = {
         ...(logs.unpolled > 0 && { unpolled: logs.unpolled }),
         ...findings.counts(),
       },
-      ...given({ inapplicable: losses.incomplete ?? explainUnpolled(logs.unpolled) }),
+      ...given({ inapplicable: losses.incomplete ?? explainUnpolled(logs) }),
     };
   },
 
@@ -94,8 +94,10 @@ export const kafka: Property = {
   },
 };
 
-function explainUnpolled(count: number): string | undefined {
-  return count === 0
+function explainUnpolled({ unpolled, unrecorded }: Logs): string | undefined {
+  if (unrecorded > 0)
+    return `some polls succeeded without a recorded result, and no other returned ${plural(unrecorded, 'message')}, so a loss cannot be ruled out. Jepsen's history.txt may have those results: put it beside history.edn.`;
+  return unpolled === 0
     ? undefined
-    : `no poll returned ${plural(count, 'acknowledged message')}, and no final poll reached the end of the log, so a loss cannot be ruled out.`;
+    : `no poll returned ${plural(unpolled, 'acknowledged message')}, and no final poll reached the end of the log, so a loss cannot be ruled out.`;
 }

@@ -40,7 +40,7 @@ describe('set', () => {
   test('detects lost, unexpected and duplicate elements', () => {
     expect(found('set', `${SET}\n2 invoke read\n2 ok read [3,2,2]`)).toEqual([
       ['lost', [0, 6]],
-      ['unexpected', [6]],
+      ['unexpected', [4, 6]],
       ['duplicate', [2, 6]],
     ]);
   });

@@ -3,7 +3,7 @@
  * counters, queues and bank accounts. Each is checked in one pass, and a separate function verifies the evidence.
  */
 import type { Value } from '../../base/operation.ts';
-import type { HistoryHeader } from '../../history/event.ts';
+import type { HistoryHeader, NemesisEvent } from '../../history/event.ts';
 import type { Call, KeyName } from '../calls.ts';
 import type { KeyAccess, Unreadable } from '../unreadable.ts';
 import type { Anomaly } from '../verdict.ts';
@@ -16,6 +16,7 @@ export interface Calls {
   readonly header: HistoryHeader;
   /** All operations of the history, in invocation order. */
   readonly all: readonly Call[];
+  readonly nemesis?: readonly NemesisEvent[];
   /** Returns whether an unreadable operation could have refuted an anomaly, which must then not be reported. */
   readonly isRefutable?: (type: string, last: Call) => boolean;
 }
@@ -31,6 +32,8 @@ export interface PropertyOutcome {
   readonly figures: Readonly<Record<string, number>>;
   /** The reason why the history cannot be checked or is inconclusive despite its observations. */
   readonly inapplicable?: string;
+  /** The reason why the verdict depends on an assumption, with the flag that states it. */
+  readonly ambiguity?: string;
 }
 
 /** Returns the result for a history that the property does not apply to. */

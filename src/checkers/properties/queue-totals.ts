@@ -7,7 +7,9 @@ import type { HistoryHeader } from '../../history/event.ts';
 import { isEmptyDequeue, mayBeUnacknowledged } from '../../history/conventions/empty-dequeues.ts';
 import { itemsOf } from '../../history/written.ts';
 import { type Call, isFailed, isIndeterminate, isOk } from '../calls.ts';
-import { type LossRule, hasFinalReads, inferLossRule } from './final-reads.ts';
+import { hasFinalReads } from './final-reads.ts';
+import { type LossRule, inferLossRule } from './loss-rule.ts';
+import type { Calls } from './property.ts';
 import { sweep } from './sweep.ts';
 import { ValueIndex } from '../value-index.ts';
 
@@ -23,6 +25,8 @@ export interface Shortfall {
   readonly indeterminate: number;
   /** Whether the elements may still have arrived, because the dequeue is neither final nor confirmed by later ones. */
   readonly mayArrive: boolean;
+  /** Whether that depends on an assumption, because the dequeue may be final. */
+  readonly isAmbiguous: boolean;
   /** The assumption that the evidence must state, as in `LossRule`. */
   readonly caveat: string;
 }
@@ -78,7 +82,7 @@ export class QueueTotals {
    * Returns the shortfalls at the last drain and at one empty dequeue, where these exist and count. That dequeue is the
    * last one that proves a loss, or else the last one of all.
    */
-  findShortfalls(): Shortfall[] {
+  findShortfalls(history: Calls): Shortfall[] {
     const isLossy = this.#header['lossyDequeues'] === true;
     const onlyDrains = hasFinalReads({ header: this.#header });
     const indeterminate = this.#indeterminateDequeues;
@@ -94,6 +98,7 @@ export class QueueTotals {
       explained,
       indeterminate,
       mayArrive: false,
+      isAmbiguous: false,
       caveat: '',
     });
     const drain = this.#lastDrain;
@@ -105,32 +110,45 @@ export class QueueTotals {
     const isShort = (each: Call): boolean => countMissing(each) > countExplained(each);
     const short = dequeues.findLast(isShort);
     if (short === undefined) return [...atDrain, shortfallAt(last, countExplained(last))];
-    const { isFinal, confirmingReads, caveat } = this.#inferLossRule();
+    const { isFinal, ambiguous, confirmingReads, caveat } = this.#inferLossRule(history);
     const proof = dequeues.findLast(
       (each, i) => isShort(each) && (isFinal(each) || dequeues.length - i >= confirmingReads),
     );
-    const dequeue = proof ?? short;
+    const undecided = ambiguous.findLast((each) => foundEmpty(each) && isShort(each));
+    const dequeue = proof ?? undecided ?? short;
     const shortfall = shortfallAt(dequeue, countExplained(dequeue));
-    return [...atDrain, { ...shortfall, mayArrive: proof === undefined, caveat }];
+    const mayArrive = proof === undefined;
+    const isAmbiguous = mayArrive && undecided !== undefined;
+    return [...atDrain, { ...shortfall, mayArrive, isAmbiguous, caveat }];
   }
 
-  /** An empty dequeue was stale if an element that had been acknowledged was dequeued afterwards. */
-  #inferLossRule(): LossRule {
-    const enqueues = this.#calls.filter(({ invoke }) => invoke.f === 'enqueue');
+  #inferLossRule(history: Calls): LossRule {
+    const updates = this.#calls.filter(({ invoke }) => invoke.f === 'enqueue');
+    const lagNs = this.#measureLag(updates);
+    return inferLossRule(history, {
+      updates,
+      reads: this.#calls.filter(({ invoke }) => invoke.f === 'dequeue'),
+      mayBeStale: () => lagNs !== undefined,
+      longestLagNs: () => lagNs ?? 0,
+    });
+  }
+
+  /** Returns the longest time for which the queue appeared empty after it had acknowledged an element that was dequeued later. */
+  #measureLag(enqueues: readonly Call[]): number | undefined {
     const lastEnqueue = new Map(
       enqueues.map((call) => [this.#elements.find(call.invoke.value), call]),
     );
-    const empty = this.#emptyDequeues;
-    const wasWithheld = (element: Value, dequeue: Call): boolean => {
-      const enqueue = lastEnqueue.get(this.#elements.find(element));
-      if (enqueue === undefined || !isOk(enqueue)) return false;
-      const next = empty[firstWhere(empty.length, (i) => (empty[i] as Call).call > enqueue.ret)];
-      return next !== undefined && next.ret < dequeue.call;
-    };
-    return inferLossRule(
-      enqueues,
-      this.#calls.some((call) => removedElements(call).some((each) => wasWithheld(each, call))),
-    );
+    const empty = this.#emptyDequeues.toSorted((a, b) => a.ret - b.ret);
+    let longestNs: number | undefined;
+    for (const dequeue of this.#calls)
+      for (const element of removedElements(dequeue)) {
+        const enqueue = lastEnqueue.get(this.#elements.find(element));
+        const count = firstWhere(empty.length, (i) => (empty[i] as Call).ret > dequeue.call);
+        const stale = empty[count - 1];
+        if (enqueue?.end?.type === 'ok' && stale !== undefined && enqueue.ret < stale.call)
+          longestNs = Math.max(longestNs ?? 0, stale.invoke.time - enqueue.end.time);
+      }
+    return longestNs;
   }
 
   /** Returns the number of acknowledged elements that remain because every drain stopped before the end. */

@@ -536,13 +536,15 @@ function registersBreak({ all }: Calls, how: 'own' | 'pram' | 'causal'): boolean
 }
 
 /** Leaves out the sets that were never read, because a verdict would name those instead of a stale read. */
-function mayBeStale(history: History, property: Property): boolean {
+function explainStale(history: History, property: Property): string | undefined {
   const reads = history.events.filter(({ f, type }) => f === 'read' && type === 'ok');
   const events = history.events.filter(
     ({ f, key }) => f !== 'append' || reads.some((read) => read.key === key),
   );
   const verdict = checkProperty({ ...history, events }, property);
-  return verdict.valid === 'unknown' && verdict.why.includes('may be stale');
+  return verdict.valid === 'unknown' && verdict.why.includes('may be stale')
+    ? verdict.why
+    : undefined;
 }
 
 describe.each(REFERENCES)('%s (%#)', (name, shaky, wrong) => {
@@ -555,12 +557,15 @@ describe.each(REFERENCES)('%s (%#)', (name, shaky, wrong) => {
       const verdict = checkProperty(history, property);
       const expected = wrong(toCalls(history));
       // The references assume that every read is up to date, which holds if all are marked as final.
-      if (verdict.valid === 'unknown' && mayBeStale(history, property)) {
+      const why = verdict.valid === 'unknown' ? explainStale(history, property) : undefined;
+      if (why !== undefined) {
         const events = history.events.map((event) =>
           event.f === 'enqueue' ? event : { ...event, final: true as const },
         );
         const marked = checkProperty({ ...history, events }, property);
-        expect([expected, marked.valid]).toEqual([true, false]);
+        // The references consider only the last read, so they miss what the last read of another client lacks.
+        const isStricter = why.includes('final-reads=no');
+        expect([expected || isStricter, marked.valid]).toEqual([true, false]);
         continue;
       }
       seen[`${expected}`]++;

@@ -145,7 +145,7 @@ function checkSessions(
 }
 
 function unexpectedAnomaly(call: Call, value: Value): Anomaly {
-  const why = `${describeInvocation(call)} returned ${JSON.stringify(value)}, which was never written or whose write failed.`;
+  const why = `${describeInvocation(call)} returned ${JSON.stringify(value)}, but no write of that value had begun, apart from any that failed.`;
   return keyAnomaly('unexpected', why, [call], { rule: 'stranger', element: value });
 }
 

@@ -4,6 +4,8 @@
  * An element is *known* once its add is acknowledged or the first read that contains it completes. If a read that
  * begins after that lacks it, the element is *stale* if a later read contains it and *lost* otherwise. Its stable
  * latency is the time from when it became known to the last read that lacked it, which is 0 for a linearizable set.
+ *
+ * Unlike in Jepsen, an element is also lost if the final read of one client lacks it and that of another contains it.
  */
 import { given } from '../../base/given.ts';
 import type { Value } from '../../base/operation.ts';
@@ -14,7 +16,6 @@ import { trackElements } from './element-reads.ts';
 import {
   type SetHistory,
   explainIncomplete,
-  explainUnproved,
   withLostElement,
   readSets,
   containsElement,
@@ -32,7 +33,16 @@ import {
   keyAnomaly,
 } from './property.ts';
 import { quantile, sortNumbers } from './quantile.ts';
-import { findLossRule, listDecidingReads } from './set-losses.ts';
+import {
+  type DecidingReads,
+  compareWithJepsen,
+  createConfirmation,
+  explainAmbiguous,
+  explainUnproved,
+  findDecidingReads,
+  listMutableReads,
+  trackAbsences,
+} from './set-losses.ts';
 import { NONE, ValueIndex } from '../value-index.ts';
 
 /** The `set-full` checker reports lost elements as anomalies, but only counts stale elements. */
@@ -46,8 +56,7 @@ export const setFull: Property = {
   selectRelevant: selectReadsAndAdds,
   verify: verifyElement,
   sample: sampleSet,
-  mutations: (calls) =>
-    injectMissing(calls, (set) => listDecidingReads(set, findLossRule(calls, set))),
+  mutations: injectLoss,
 };
 
 /** The `set-full-linearizable` checker reports stale elements as anomalies, in addition to lost ones. */
@@ -58,10 +67,7 @@ export const setFullLinearizable: Property = {
   // In a linearizable set, a missing element is an anomaly even if a later read contains it.
   mayRefute: () => false,
   check: (calls) => checkSetFull(calls, true),
-  mutations: (calls) => [
-    ...injectMissing(calls, ({ reads }) => reads.slice(-1)),
-    ...injectMissing(calls, ({ reads }) => reads.slice(-2, -1)),
-  ],
+  mutations: (calls) => [...injectMissing(calls, -1), ...injectMissing(calls, -2)],
 };
 
 /** An object store promises nothing about a write that it has not acknowledged, even if a listing has shown it. */
@@ -72,6 +78,9 @@ export const listAfterWrite: Property = {
   check: (calls) => checkSetFull(calls, true, false),
 };
 
+/** In a linearizable set, every read must be up to date, so none has a special role. */
+const NO_READS: DecidingReads = { finals: [], ambiguous: [], confirming: [], caveat: '' };
+
 function checkSetFull(calls: Calls, linearizable: boolean, knownByReads = true): PropertyOutcome {
   const findings = new Findings(calls);
   const count = { elements: 0, stable: 0, stale: 0, lost: 0, neverRead: 0 };
@@ -79,13 +88,16 @@ function checkSetFull(calls: Calls, linearizable: boolean, knownByReads = true):
   let keys = 0;
   let unproved = 0;
   let unread: string | undefined;
+  let ambiguity: string | undefined;
   for (const set of readSets(calls)) {
     const { firstPresent, lastPresent, lastAbsent, hasStaleRead, surplus } = trackElements(
       set,
       set.reads,
     );
-    const rule = linearizable ? undefined : findLossRule(calls, set, () => hasStaleRead);
-    const deciding = rule && listDecidingReads(set, rule);
+    const deciding = linearizable ? NO_READS : findDecidingReads(calls, set, () => hasStaleRead);
+    const findFinal = trackAbsences(set, deciding.finals);
+    const findAmbiguous = trackAbsences(set, deciding.ambiguous);
+    const isConfirmed = createConfirmation(set, deciding);
     const readAt = (at = NONE): Call | undefined => (at === NONE ? undefined : set.reads[at]);
     keys++;
     unread ??= set.explainUnread();
@@ -99,23 +111,34 @@ function checkSetFull(calls: Calls, linearizable: boolean, knownByReads = true):
         else count.stable++;
         return;
       }
-      const type = present < (lastAbsent[element] as number) ? 'lost' : 'stale';
+      const value = set.elements.valueAt(element);
+      const reappears = present > (lastAbsent[element] as number);
+      const final = findFinal(element, known.ret);
       if (
-        type === 'lost' &&
-        deciding !== undefined &&
-        !isLossProved(set, deciding, known, present)
+        final !== undefined ||
+        (!reappears && (linearizable || isConfirmed(element, known.ret)))
       ) {
-        unread ??= explainUnproved(set.elements.valueAt(element), absence);
+        count.lost++;
+        const read = final ?? absence;
+        findings.add('lost', read, () => lostAnomaly(set, value, known, read, deciding.caveat));
+        return;
+      }
+      const ambiguous = findAmbiguous(element, known.ret);
+      // An element that never reappears prevents a pass under either assumption, so it is the better example.
+      if (ambiguous !== undefined && (ambiguity === undefined || (!reappears && unproved === 0)))
+        ambiguity = explainAmbiguous(set, value, ambiguous);
+      if (!reappears) {
+        unread ??= explainUnproved(value, absence);
         unproved++;
         return;
       }
-      count[type]++;
-      if (type === 'stale')
-        staleLatencies.push(Math.max(0, absence.invoke.time - (known.end?.time ?? 0)) / 1e6);
-      if (type === 'lost' || linearizable)
-        findings.add(type, absence, () =>
-          missingElementAnomaly(set.elements.valueAt(element), known, absence, type, rule?.caveat),
-        );
+      count.stale++;
+      staleLatencies.push(Math.max(0, absence.invoke.time - (known.end?.time ?? 0)) / 1e6);
+      if (linearizable)
+        findings.add('stale', absence, () => {
+          const why = `${describeAbsence(value, known, absence)}, although a later read does.`;
+          return keyAnomaly('stale', why, [known, absence], { element: value });
+        });
     });
     for (const [read, values] of surplus) set.reportSurplus(read, values, findings);
   }
@@ -127,7 +150,10 @@ function checkSetFull(calls: Calls, linearizable: boolean, knownByReads = true):
     observed: stable + stale + lost,
     keys,
     anomalies: findings.anomalies,
-    ...given({ inapplicable: explainIncomplete(calls, stable + stale + lost + unproved, unread) }),
+    ...given({
+      inapplicable: explainIncomplete(calls, stable + stale + lost + unproved, unread),
+      ambiguity,
+    }),
     figures: {
       ...count,
       stableMsP50: quantile(latencies, 0.5),
@@ -137,16 +163,6 @@ function checkSetFull(calls: Calls, linearizable: boolean, knownByReads = true):
   };
 }
 
-/** Returns whether all deciding reads should contain an element and lack it. `present` is the position of the last read with it. */
-function isLossProved(
-  { reads }: SetHistory,
-  deciding: readonly Call[],
-  known: Call,
-  present: number,
-): boolean {
-  return present < reads.length - deciding.length && known.ret < (deciding[0]?.call ?? -1);
-}
-
 /**
  * Returns the first operation to prove that the element is in the set: its acknowledged add or a read that contains it.
  */
@@ -154,17 +170,26 @@ function firstKnownBy(add: Call | undefined, read: Call | undefined): Call | und
   return add !== undefined && add.ret < (read?.ret ?? Infinity) ? add : read;
 }
 
-function missingElementAnomaly(
-  value: Value,
+function describeAbsence(value: Value, known: Call, read: Call): string {
+  const how = known.invoke.f === 'read' ? 'observed it' : 'was acknowledged';
+  return `${JSON.stringify(value)} was in the set: ${describeInvocation(known)} ${how}. ${describeInvocation(read)}, which began after that, does not contain it`;
+}
+
+/** `process` in the detail restricts the loss to one client, if a later read of another contains the element. */
+function lostAnomaly(
+  { reads }: SetHistory,
+  element: Value,
   known: Call,
   read: Call,
-  type: 'lost' | 'stale',
-  caveat = '',
+  caveat: string,
 ): Anomaly {
-  const how = known.invoke.f === 'read' ? 'observed it' : 'was acknowledged';
-  const then = type === 'lost' ? 'and neither does any later read' : 'although a later read does';
-  const why = `${JSON.stringify(value)} was in the set: ${describeInvocation(known)} ${how}. ${describeInvocation(read)}, which began after that, does not contain it, ${then}.${caveat}`;
-  return keyAnomaly(type, why, [known, read], { element: value });
+  const { process } = read.invoke;
+  const reappears = reads.some((each) => each.call > read.call && containsElement(each, element));
+  const then = reappears
+    ? `although it is the final read of process ${process}`
+    : 'and neither does any later read';
+  const why = `${describeAbsence(element, known, read)}, ${then}.${compareWithJepsen(reads.at(-1), element)}${caveat}`;
+  return keyAnomaly('lost', why, [known, read], { element, ...(reappears && { process }) });
 }
 
 function verifyElement(evidence: Evidence): string | undefined {
@@ -179,8 +204,10 @@ function verifyElement(evidence: Evidence): string | undefined {
       : valueId(known.invoke.value) === valueId(element);
   if (!wasInSet || known.invoke.key !== read.invoke.key) return 'the element was not in the set';
   if (containsElement(read, element)) return 'the read contains the element';
+  const process = anomaly.detail?.['process'];
   const reappears = calls.all.some(
     (call) =>
+      (process === undefined || call.invoke.process === read.invoke.process) &&
       call.invoke.f === 'read' &&
       call.invoke.key === read.invoke.key &&
       isOk(call) &&
@@ -192,11 +219,21 @@ function verifyElement(evidence: Evidence): string | undefined {
     : 'the element is reported as lost but is stale, or vice versa';
 }
 
-/** Returns a copy of the history in which the selected reads omit an acknowledged element that the last read contains. */
-function injectMissing(calls: Calls, selectReads: (set: SetHistory) => readonly Call[]): Calls[] {
+/** Returns a copy of the history in which a final read omits an acknowledged element. */
+function injectLoss(calls: Calls): Calls[] {
+  for (const [assumed, set, read] of listMutableReads(calls)) {
+    const copy = withLostElement(assumed, set, read);
+    if (copy !== undefined) return [copy];
+  }
+  return [];
+}
+
+/** Returns a copy of the history in which the read at a position omits an acknowledged element that the last read contains. */
+function injectMissing(calls: Calls, position: number): Calls[] {
   for (const set of readSets(calls)) {
     const inLastRead = ValueIndex.of(itemsOf(set.reads.at(-1)?.end?.value));
-    const copy = withLostElement(calls, set, selectReads(set), (value) => inLastRead.has(value));
+    const read = set.reads.at(position);
+    const copy = read && withLostElement(calls, set, read, (value) => inLastRead.has(value));
     if (copy !== undefined) return [copy];
   }
   return [];

@@ -1,44 +1,149 @@
 /** Decides which reads of a set can show a loss. */
-import { type Call, isOk } from '../calls.ts';
+import type { Value } from '../../base/operation.ts';
+import { type Call, describeInvocation, isOk } from '../calls.ts';
 import { trackElements } from './element-reads.ts';
-import { type SetHistory, isAdd } from './elements.ts';
-import { CONFIRMING_READS, type LossRule, hasFinalReads, inferLossRule } from './final-reads.ts';
+import { type SetHistory, containsElement, isAdd, readSets } from './elements.ts';
+import { hasFinalReads } from './final-reads.ts';
+import {
+  FINALITY_ADVICE,
+  type LossRule,
+  createRule,
+  dropSuperseded,
+  identifyReplica,
+  inferLossRule,
+} from './loss-rule.ts';
 import type { Calls } from './property.ts';
 
-const MARKED = { confirmingReads: Infinity, caveat: '' };
+/** The successful reads that decide whether a set has lost an element, each list in invocation order. */
+export interface DecidingReads extends Pick<LossRule, 'ambiguous' | 'caveat'> {
+  /** The last final read of each client. Each must contain every element. */
+  readonly finals: readonly Call[];
+  /** The last reads of the set, if an element that all of them lack is lost although they are not final. */
+  readonly confirming: readonly Call[];
+}
 
 /**
- * The rule relies on what was invoked, so that an earlier read never replaces one that failed. `staleReads` in the header
- * states that reads may be stale even if the history has no example. `showsLag` may need a pass over the reads,
- * so it is called only if the rule depends on it.
+ * `staleReads` in the header states that reads may be stale even if the history has no example. `showsStaleRead` is called only
+ * if the result depends on it.
  */
-export function findLossRule(
-  { header }: Calls,
+export function findDecidingReads(
+  calls: Calls,
   set: SetHistory,
-  showsLag: () => boolean = () => trackElements(set, set.reads).hasStaleRead,
-): LossRule {
-  if (hasFinalReads({ header }))
-    return { ...MARKED, isFinal: ({ invoke }) => invoke.final === true };
+  showsStaleRead: () => boolean = () => trackElements(set, set.reads).hasStaleRead,
+): DecidingReads {
+  const { header } = calls;
   const reads = set.calls.filter(({ invoke }) => invoke.f === 'read');
-  const first = reads.find(({ invoke, end }) => invoke.final === true || end?.final === true);
-  if (first !== undefined) return { ...MARKED, isFinal: ({ call }) => call >= first.call };
-  const adds = set.calls.filter(isAdd);
+  const marks = findMarks(calls, reads);
+  if (marks !== undefined) {
+    const last = new Map(
+      set.reads.filter(marks.isFinal).map((each) => [each.invoke.process, each]),
+    );
+    return { ...marks, finals: [...last.values()].sort((a, b) => a.call - b.call), confirming: [] };
+  }
   // A system that promises linearizability needs no time to converge, so its runs neither pause nor mark their final reads.
-  const rule = header.checks?.includes('linearizable')
-    ? { ...inferLossRule(adds, false), caveat: '' }
-    : inferLossRule(adds, header['staleReads'] === true || showsLag());
-  const unsuccessful = reads.filter((read) => !isOk(read));
-  const lastFailure = new Map(unsuccessful.map(({ invoke, call }) => [invoke.node, call]));
+  const isLinearizable = header.checks?.includes('linearizable') === true;
+  const rule = inferLossRule(calls, {
+    updates: set.calls.filter(isAdd),
+    reads,
+    mayBeStale: () => !isLinearizable && (header['staleReads'] === true || showsStaleRead()),
+    longestLagNs: (lastReads) => measureLag(set, lastReads) ?? 0,
+  });
+  // Without a pause, only its position shows that a read is final, so a later one that failed may be the real one.
+  const failures = reads.filter((read) => rule.confirmingReads < Infinity && !isOk(read));
+  const lastFailure = new Map(failures.map(({ invoke, call }) => [invoke.node, call]));
+  const finals = dropSuperseded(set.reads).filter(
+    (read) => rule.isFinal(read) && read.ret > (lastFailure.get(read.invoke.node) ?? -1),
+  );
+  const canConfirm = rule.confirmingReads <= set.reads.length && !failures.some(rule.isFinal);
   return {
-    ...rule,
-    isFinal: (read) => rule.isFinal(read) && read.ret > (lastFailure.get(read.invoke.node) ?? -1),
-    ...(unsuccessful.some(rule.isFinal) && { confirmingReads: CONFIRMING_READS }),
+    finals,
+    ambiguous: rule.ambiguous.filter(isOk),
+    confirming: canConfirm ? set.reads.slice(-rule.confirmingReads) : [],
+    caveat: isLinearizable ? '' : rule.caveat,
   };
 }
 
-/** Returns the last reads of the set, which all must lack an element for it to be lost. */
-export function listDecidingReads({ reads }: SetHistory, rule: LossRule): readonly Call[] {
-  const last = reads.at(-1);
-  const count = last !== undefined && rule.isFinal(last) ? 1 : rule.confirmingReads;
-  return count > reads.length ? [] : reads.slice(-count);
+/** The rule relies on what was invoked, so that an earlier read never replaces one that failed. */
+function findMarks(calls: Calls, reads: readonly Call[]): LossRule | undefined {
+  if (hasFinalReads(calls)) return createRule(({ invoke }) => invoke.final === true);
+  const first = reads.find(({ invoke, end }) => invoke.final === true || end?.final === true);
+  return first && createRule(({ call }) => call >= first.call);
+}
+
+/**
+ * Returns the longest time for which a replica lacked an acknowledged element that it later returned, if any did. A replica that
+ * never catches up shows a loss, not a lag. The replicas without a last read count as caught up when any other returns the element.
+ */
+export function measureLag(set: SetHistory, lastReads: readonly Call[]): number | undefined {
+  const remaining = new Set(lastReads.filter(isOk).map(identifyReplica));
+  const groups = Map.groupBy(set.reads, (read) =>
+    remaining.has(identifyReplica(read)) ? identifyReplica(read) : null,
+  );
+  let longestNs: number | undefined;
+  for (const [replica, reads] of groups) {
+    const own = trackElements(set, reads);
+    const witnesses = replica === null ? set.reads : reads;
+    const { lastPresent } = replica === null ? trackElements(set, witnesses) : own;
+    own.lastAbsent.forEach((position, element) => {
+      const absence = reads[position];
+      const presence = witnesses[lastPresent[element] as number];
+      if (absence === undefined || presence === undefined || presence.call < absence.ret) return;
+      const add = set.acknowledgment(element);
+      if (add?.end !== undefined && add.ret < absence.call)
+        longestNs = Math.max(longestNs ?? 0, absence.invoke.time - add.end.time);
+    });
+  }
+  return longestNs;
+}
+
+/** Returns a function that finds the last of the reads that lacks an element, provided that it began after the given rank. */
+export function trackAbsences(
+  set: SetHistory,
+  reads: readonly Call[],
+): (element: number, knownAt: number) => Call | undefined {
+  const { lastAbsent } = trackElements(set, reads);
+  return (element, knownAt) => {
+    const read = reads.length === 0 ? undefined : reads[lastAbsent[element] as number];
+    return read !== undefined && knownAt < read.call ? read : undefined;
+  };
+}
+
+/** Returns a test of whether all confirming reads began after the given rank and lack an element. */
+export function createConfirmation(
+  set: SetHistory,
+  { confirming }: DecidingReads,
+): (element: number, knownAt: number) => boolean {
+  const { lastPresent } = trackElements(set, confirming);
+  return (element, knownAt) =>
+    (lastPresent[element] as number) < 0 && knownAt < (confirming[0]?.call ?? -1);
+}
+
+/** Explains why an element that only a possibly stale read lacks prevents a pass. */
+export function explainUnproved(element: Value, read: Call): string {
+  return `${describeInvocation(read)} lacks ${JSON.stringify(element)}, but it may be stale and no final read succeeded, so a loss cannot be ruled out.`;
+}
+
+/** Explains that the verdict depends on whether a read that lacks the element is final. */
+export function explainAmbiguous(set: SetHistory, element: Value, read: Call): string {
+  const alternative = containsElement(set.reads.at(-1) as Call, element)
+    ? ' Otherwise, use --assume final-reads=no.'
+    : '';
+  return `${describeInvocation(read)} lacks ${JSON.stringify(element)}. That is a loss if the read is final, but it may be stale. ${FINALITY_ADVICE}${alternative}`;
+}
+
+/** Returns a sentence, with a leading space, if Jepsen's checker would miss that a final read lacks the element. */
+export function compareWithJepsen(lastRead: Call | undefined, element: Value): string {
+  return lastRead !== undefined && containsElement(lastRead, element)
+    ? " Jepsen's checker would pass this, because it considers only the last read, which another client made."
+    : '';
+}
+
+/**
+ * Yields each set with a read that the self-check can mutate, and the history in which that read must be up to date. It is the first
+ * of the final reads, because a checker that looks only at the last one would miss it.
+ */
+export function* listMutableReads(calls: Calls): Generator<readonly [Calls, SetHistory, Call]> {
+  const assumed = { ...calls, header: { ...calls.header, lastReadsFinal: true } };
+  for (const set of readSets(calls))
+    for (const read of findDecidingReads(assumed, set).finals) yield [assumed, set, read];
 }

@@ -2,8 +2,8 @@
  * Jepsen's `set` checker, which examines the final contents of a grow-only set. Those contents must include every
  * acknowledged element and nothing that was never added.
  *
- * The final read of a key on each node is the last one that began after the last acknowledged add. If there is none,
- * the last read overall is used, and only elements acknowledged before it are expected.
+ * Unlike in Jepsen, this holds for the final read of every client. If no read is final, the last one on each node is
+ * examined instead, and a missing element makes the verdict unknown.
  */
 import { given } from '../../base/given.ts';
 import { itemsOf } from '../../history/written.ts';
@@ -12,7 +12,6 @@ import type { Anomaly } from '../verdict.ts';
 import {
   type SetHistory,
   explainIncomplete,
-  explainUnproved,
   withLostElement,
   readSets,
   containsElement,
@@ -22,10 +21,19 @@ import {
   verifyUnexpected,
 } from './elements.ts';
 import { trackElements } from './element-reads.ts';
-import type { LossRule } from './final-reads.ts';
 import { Findings } from './findings.ts';
 import { type Calls, type Property, withResult, keyAnomaly } from './property.ts';
-import { findLossRule, listDecidingReads } from './set-losses.ts';
+import {
+  type DecidingReads,
+  compareWithJepsen,
+  createConfirmation,
+  explainAmbiguous,
+  explainUnproved,
+  findDecidingReads,
+  listMutableReads,
+  measureLag,
+  trackAbsences,
+} from './set-losses.ts';
 import { NONE } from '../value-index.ts';
 
 export const setProperty: Property = {
@@ -47,14 +55,13 @@ export const setProperty: Property = {
     let observed = 0;
     let keys = 0;
     let unread: string | undefined;
+    let ambiguity: string | undefined;
     for (const set of readSets(calls)) {
-      const { acknowledged, recovered, unproved } = checkFinalReads(
-        set,
-        findSetRule(calls, set),
-        findings,
-      );
+      const deciding = findDecidingReads(calls, set, () => showsStaleRead(set));
+      const { acknowledged, recovered, ...doubts } = checkFinalReads(set, deciding, findings);
       keys++;
-      unread ??= set.explainUnread() ?? unproved;
+      unread ??= set.explainUnread() ?? doubts.unproved;
+      ambiguity ??= doubts.ambiguity;
       if (set.reads.length > 0) observed += acknowledged;
       count.elements += set.elements.size;
       count.acknowledged += acknowledged;
@@ -68,7 +75,7 @@ export const setProperty: Property = {
       keys,
       anomalies: findings.anomalies,
       figures: count,
-      ...given({ inapplicable }),
+      ...given({ inapplicable, ambiguity }),
     };
   },
 
@@ -95,29 +102,25 @@ export const setProperty: Property = {
  * contains an element that was never added.
  */
 function injectViolations(calls: Calls): Calls[] {
-  for (const set of readSets(calls)) {
-    const rule = findSetRule(calls, set);
-    const final = finalReads(set).find(rule.isFinal);
-    const reads = final === undefined ? listDecidingReads(set, rule) : [final];
-    const read = reads.at(-1);
-    const lost = withLostElement(calls, set, reads);
-    if (read === undefined || lost === undefined) continue;
+  for (const [assumed, set, read] of listMutableReads(calls)) {
+    const lost = withLostElement(assumed, set, read);
+    if (lost === undefined) continue;
     const value = [...itemsOf(read.end?.value), 'self-check: never added'];
-    return [lost, withResult(calls, read, { value })];
+    return [lost, withResult(assumed, read, { value })];
   }
   return [];
 }
 
-/** Final reads that disagree show the loss on one node, so only the reads before them can show that reads are stale. */
-function findSetRule(calls: Calls, set: SetHistory): LossRule {
-  return findLossRule(calls, set, () => {
-    const first = Math.min(...finalReads(set).map(({ call }) => call));
-    const earlier = set.reads.filter(({ call }) => call <= first);
-    return trackElements(set, earlier).hasStaleRead;
-  });
+/** If the last reads of several nodes disagree, that shows the loss on one node, and not that reads are stale. */
+function showsStaleRead(set: SetHistory): boolean {
+  const last = listLastByNode(set);
+  if (last.length < 2) return trackElements(set, set.reads).hasStaleRead;
+  const earlier = set.reads.filter((read) => !last.includes(read));
+  return trackElements(set, earlier).hasStaleRead || measureLag(set, last) !== undefined;
 }
 
-function finalReads(set: SetHistory): readonly Call[] {
+/** Returns the last read on each node after the last acknowledgment, or else the last read overall. */
+function listLastByNode(set: SetHistory): readonly Call[] {
   const end = set.acknowledgedAt.reduce(
     (last, rank) => (rank === NEVER ? last : Math.max(last, rank)),
     -1,
@@ -130,48 +133,49 @@ function finalReads(set: SetHistory): readonly Call[] {
 /** Reports the anomalies of one set. Counts its acknowledged elements, and the others that a final read contains. */
 function checkFinalReads(
   set: SetHistory,
-  rule: LossRule,
+  deciding: DecidingReads,
   findings: Findings,
 ): {
   readonly acknowledged: number;
   readonly recovered: number;
   readonly unproved: string | undefined;
+  readonly ambiguity: string | undefined;
 } {
-  const reads = finalReads(set);
-  const proofs = reads.filter(rule.isFinal);
-  // An anomaly cites the last read that lacks the element, so those that can show a loss come last.
-  const finals = [...reads.filter((read) => !rule.isFinal(read)), ...proofs];
-  const { lastPresent, lastAbsent, surplus } = trackElements(set, finals);
-  let isConfirmed: ReturnType<typeof createConfirmation> | undefined;
+  const { finals, caveat } = deciding;
+  const examined = new Set([...listLastByNode(set), ...finals]);
+  const reads = [...examined].sort((a, b) => a.call - b.call);
+  const { lastPresent, lastAbsent, surplus } = trackElements(set, reads);
+  const findFinal = trackAbsences(set, finals);
+  const findAmbiguous = trackAbsences(set, deciding.ambiguous);
+  const isConfirmed = createConfirmation(set, deciding);
   let acknowledged = 0;
   let recovered = 0;
   let unproved: string | undefined;
+  let ambiguity: string | undefined;
   for (let element = 0; element < set.elements.size; element++) {
-    if (set.acknowledgedAt[element] !== NEVER) acknowledged++;
+    const acknowledgedAt = set.acknowledgedAt[element] as number;
+    if (acknowledgedAt !== NEVER) acknowledged++;
     else if (lastPresent[element] !== NONE) recovered++;
-    const add = lastAbsent[element] === NONE ? undefined : set.acknowledgment(element);
-    if (add === undefined) continue;
-    const read = finals[lastAbsent[element] as number] as Call;
-    if (add.ret > read.call) continue;
-    if (rule.isFinal(read) || (isConfirmed ??= createConfirmation(set, rule))(element, add))
-      findings.add('lost', read, () => lostAnomaly(add, read, rule));
-    else if (proofs.length === 0) unproved ??= explainUnproved(add.invoke.value, read);
+    const ambiguous = findAmbiguous(element, acknowledgedAt);
+    if (ambiguous !== undefined)
+      ambiguity ??= explainAmbiguous(set, set.elements.valueAt(element), ambiguous);
+    const read = lastAbsent[element] === NONE ? undefined : reads[lastAbsent[element] as number];
+    if (read === undefined || acknowledgedAt > read.call) continue;
+    const add = set.acknowledgment(element) as Call;
+    const proof =
+      findFinal(element, add.ret) ?? (isConfirmed(element, add.ret) ? set.reads.at(-1) : undefined);
+    if (proof !== undefined)
+      findings.add('lost', proof, () => lostAnomaly(set, add, proof, caveat));
+    else if (finals.length === 0) unproved ??= explainUnproved(add.invoke.value, read);
   }
   for (const [read, values] of surplus) set.reportSurplus(read, values, findings);
-  return { acknowledged, recovered, unproved };
+  return { acknowledged, recovered, unproved, ambiguity };
 }
 
-/** Returns a test of whether all deciding reads began after an element's add and lack it. */
-function createConfirmation(
-  set: SetHistory,
-  rule: LossRule,
-): (element: number, add: Call) => boolean {
-  const reads = listDecidingReads(set, rule);
-  const { lastPresent } = trackElements(set, reads);
-  return (element, add) => lastPresent[element] === NONE && add.ret < (reads[0]?.call ?? -1);
-}
-
-function lostAnomaly(add: Call, read: Call, { caveat }: LossRule): Anomaly {
-  const why = `${describeInvocation(add)} was acknowledged, but the final ${describeInvocation(read)}, which began later, does not contain it.${caveat}`;
-  return keyAnomaly('lost', why, [add, read], { element: add.invoke.value });
+function lostAnomaly({ reads }: SetHistory, add: Call, read: Call, caveat: string): Anomaly {
+  const element = add.invoke.value;
+  // Jepsen's `set` takes the read that completed last, whereas its `set-full` takes the one that began last.
+  const last = reads.reduce((a, b) => (b.ret > a.ret ? b : a));
+  const why = `${describeInvocation(add)} was acknowledged, but the final ${describeInvocation(read)}, which began later, does not contain it.${compareWithJepsen(last, element)}${caveat}`;
+  return keyAnomaly('lost', why, [add, read], { element });
 }

@@ -21,6 +21,7 @@ import { listUnreadable, unreadableWrite } from '../unreadable.ts';
 import type { Anomaly } from '../verdict.ts';
 import { findFinalReads } from './final-reads.ts';
 import { Findings, REPORTED_MAX } from './findings.ts';
+import { FINALITY_ADVICE } from './loss-rule.ts';
 import { type Calls, type Evidence, type Property, withResult, keyAnomaly } from './property.ts';
 import {
   QueueTotals,
@@ -66,10 +67,11 @@ export const totalQueue: Property = {
     const queues = groupByKey(history.all);
     let observed = 0;
     let inapplicable = findFinalReads(history, foundEmpty).incomplete;
+    let ambiguity: string | undefined;
     const { header } = history;
     for (const calls of queues.values()) {
       const queue = new QueueTotals(calls, header);
-      const shortfalls = queue.findShortfalls();
+      const shortfalls = queue.findShortfalls(history);
       const loss = shortfalls.find(({ missing, explained }) => missing.length > explained);
       const missing = Math.max(0, ...shortfalls.map((each) => each.missing.length));
       const { crashedDrain } = queue;
@@ -79,6 +81,8 @@ export const totalQueue: Property = {
           findings.add('lost', loss.empty, () => lostAnomaly(add, loss, queue.countRemovals(add)));
       else if (loss !== undefined && crashedDrain !== undefined)
         inapplicable ??= `${plural(missing, 'element')} never left the queue, unless the indeterminate ${describeInvocation(crashedDrain)} removed them.`;
+      else if (loss?.isAmbiguous === true)
+        ambiguity ??= `${plural(loss.missing.length, 'element')} never left the queue. That is a loss if the empty ${describeInvocation(loss.empty)} is final, but it may be stale. ${FINALITY_ADVICE}`;
       else if (loss !== undefined)
         inapplicable ??= `${plural(loss.missing.length, 'element')} never left the queue, but the empty ${describeInvocation(loss.empty)} may be stale and no drain followed, so a loss cannot be ruled out.`;
       const undrained = queue.countUndrained();
@@ -96,7 +100,8 @@ export const totalQueue: Property = {
     count.unexpected = findings.count('unexpected');
     count.duplicated += findings.count('duplicate');
     const { anomalies } = findings;
-    return { observed, keys: queues.size, anomalies, figures: count, ...given({ inapplicable }) };
+    const doubts = given({ inapplicable, ambiguity });
+    return { observed, keys: queues.size, anomalies, figures: count, ...doubts };
   },
 
   selectRelevant: (calls, evidence) => selectByElement(calls, evidence.map(citedElement)),

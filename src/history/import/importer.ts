@@ -10,7 +10,8 @@ import type { FormatReader } from '../formats/format-reader.ts';
 import { isEtcdOperations } from '../formats/etcd-operations.ts';
 import { HistoryParser, type ReadHistory } from '../history-parser.ts';
 import type { TimeoutPolicy } from '../timed-out.ts';
-import { EventImporter, type Ordering } from './normalize/event-importer.ts';
+import { EventImporter, type Ordering, type RunContext } from './normalize/event-importer.ts';
+import { findHeaderRow } from './readers/csv-events.ts';
 import { createFormatReader, SUPPORTED_FORMATS } from './readers/format-readers.ts';
 import { detectFileFormat, type Format } from './readers/sniff.ts';
 import { rejectContainer } from './readers/unsupported-containers.ts';
@@ -20,11 +21,12 @@ import { readEtcdReport } from './tools/etcd-report.ts';
 
 export { createColumnarImport } from './columnar/columnar-import.ts';
 export { OutOfOrderRow } from './columnar/operation-rows.ts';
+export { isConvergent } from './normalize/default-checkers.ts';
 export { type Order, OutOfOrder } from './rows/reorder.ts';
 export { type ColumnMap, parseColumnMap } from './rows/fields.ts';
 export type { ChooseTies, Ordering };
 
-export interface ImportOptions {
+export interface ImportOptions extends RunContext {
   /** Maps fields to the columns of a table. By default, the mapping is inferred from the first row. */
   readonly map?: ColumnMap | undefined;
   /** How to interpret a failure that reports a timeout. By default, it is a definite failure. */
@@ -40,14 +42,15 @@ const SNIFF_BYTES = 4096;
 export function createImportReader(
   path: string,
   firstBlock: Buffer,
-  { map, timedOut, chooseTies }: ImportOptions,
+  { map, timedOut, chooseTies, ...context }: ImportOptions,
   order: Ordering,
 ): FormatReader {
   const format = detectFormat(firstBlock.toString('utf8', 0, SNIFF_BYTES), path, map);
   const external = format !== 'jsonl' && format !== 'reformatted';
   // The standard fields define `time` as the order of events, so the order of the lines is not an alternative.
-  const ordering: Ordering = typeof order === 'function' && !external ? () => 'time' : order;
-  const importer = new EventImporter(timedOut, ordering);
+  const isByTime = !external || context.isJoined === true;
+  const ordering: Ordering = typeof order === 'function' && isByTime ? () => 'time' : order;
+  const importer = new EventImporter(timedOut, ordering, context);
   const parser = new HistoryParser({ name: basename(path), external, importer, chooseTies });
   return createFormatReader(format, parser, map);
 }
@@ -65,6 +68,12 @@ export function importEtcdReport(
 ): Promise<ReadHistory> {
   rejectColumnMap(basename(path), map);
   return readEtcdReport(path, files);
+}
+
+/** Returns the position of the header among the first lines of a file, or -1 if the file is no table or has no header. */
+export function findTableHeader(path: string, prefix: string, map: ColumnMap | undefined): number {
+  const isTable = detectFileFormat(path, prefix.slice(0, SNIFF_BYTES), map) === 'csv';
+  return isTable ? findHeaderRow(prefix, map ?? {}) : -1;
 }
 
 /** Returns the format of a file that starts with `prefix`. Throws a `UserError` if that format cannot be read. */

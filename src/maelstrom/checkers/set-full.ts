@@ -208,15 +208,15 @@ function jsonKeyOfScalar(x: unknown): string | undefined {
  * another node.
  */
 function findLaggingNodes(history: readonly TestEvent[], elements: readonly Element[]): string[] {
-  const last = new Map<string, TestEvent>();
-  for (const event of history)
-    if (event.final === true && event.f === 'read' && event.type === 'ok')
-      last.set(event.node ?? '', event);
+  // Each client makes one final read, and several clients may share a node.
+  const finals = history.filter(
+    ({ final, f, type }) => final === true && f === 'read' && type === 'ok',
+  );
   const known = elements.filter(
     (each) => each.known !== undefined && classifyElement(each).outcome === 'stable',
   );
-  const lacking = [...last].flatMap(([node, read]) => {
-    const has = new Set(((read.value ?? []) as readonly unknown[]).map(jsonKey));
+  const lacking = finals.flatMap(({ node = '', value: elements }) => {
+    const has = new Set(((elements ?? []) as readonly unknown[]).map(jsonKey));
     const missing = known.filter(({ value }) => !has.has(jsonKey(value)));
     return missing.length === 0
       ? []
@@ -224,8 +224,8 @@ function findLaggingNodes(history: readonly TestEvent[], elements: readonly Elem
   });
   // Nodes on the same side of a partition are missing the same elements.
   return [...Map.groupBy(lacking, ({ what }) => what)].slice(0, 3).map(([what, nodes]) => {
-    const subject = listBriefly(nodes.map(({ node }) => node));
-    return `${subject} ${nodes.length === 1 ? 'is' : 'are'} missing ${what} at the end. Maelstrom accepts this because it considers only the read that began last, which was on another node.`;
+    const names = [...new Set(nodes.map(({ node }) => node))];
+    return `${listBriefly(names)} ${names.length === 1 ? 'is' : 'are'} missing ${what} at the end. Maelstrom accepts this because it considers only the read that began last, but hermes check reports a loss.`;
   });
 }
 

@@ -15,7 +15,9 @@ import {
   isRaw,
   withCausalModel,
 } from '../interpretation.ts';
+import { selectModels, selectWorkload } from '../logged-options.ts';
 import type { Reading } from '../reading.ts';
+import { chooseFinalCounts } from './final-counts.ts';
 import { withConditions, withOutcomes } from './interpret-operations.ts';
 import { type NormalizedHistory, normalizeHistory } from './normalize-history.ts';
 import { normalizeOperations } from './normalize-operations.ts';
@@ -32,7 +34,11 @@ interface Operations extends NormalizedHistory, Pick<Interpretation, 'initial' |
 
 export function importForCheck(read: ReadHistory, job: CheckJob, reading: Reading): Interpretation {
   const hasSets = readsSets(read.history);
-  const operations = interpretOperations(read, job, reading);
+  const interpreted = interpretOperations(read, job, reading);
+  const operations =
+    read.isTextForm === true && !interpreted.isLiteral
+      ? { ...interpreted, history: chooseFinalCounts(interpreted.history, job, reading) }
+      : interpreted;
   const { initial, initials, split, isLiteral } = operations;
   const { names } = surveyEvents(operations.history.events);
   const { model, request } = selectCheck(operations, job, reading);
@@ -109,8 +115,12 @@ function selectCheck(
   reading: Reading,
 ): Pick<Interpretation, 'model' | 'request'> {
   const request = withCausalModel(job.request, history);
+  const isLogged =
+    surveyEvents(history.events).names.has('txn') &&
+    (selectWorkload(job) !== undefined || selectModels(job) !== undefined);
   const isOpen =
     !isLiteral &&
+    !isLogged &&
     job.model === undefined &&
     request.consistencyModels === undefined &&
     requestedCheckers(history.header) === undefined &&

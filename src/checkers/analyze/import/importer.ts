@@ -11,6 +11,7 @@ import { withKnownNames } from './known-names.ts';
 import { normalizeOperations } from './normalize-operations.ts';
 import { withoutNilPlaceholders } from './not-found.ts';
 
+export { completeResults } from './complete-results.ts';
 export { importForCheck } from './import-for-check.ts';
 export { type Conversion, importForConversion } from './import-for-conversion.ts';
 export { fitsLongFork } from './plausible-checks.ts';

@@ -1,11 +1,13 @@
 /**
  * The columnar reader for Jepsen's `history.txt` and `jepsen.log`. Each line is matched from its process field onward,
- * because the log prefix before that field is irrelevant.
+ * because the log prefix before that field holds only the time, which the columns omit.
  */
+import { LogClock } from '../readers/log-clock.ts';
 import { LogEvents, logRecord } from '../readers/log-events.ts';
 import { NamedFields } from '../readers/named-fields.ts';
 import { isTimeoutError } from '../../timed-out.ts';
 import { BLANK, COLON, NEWLINE } from '../../columnar/characters.ts';
+import type { ReaderOptions } from '../../columnar/event-reader.ts';
 import { LineReader } from '../../columnar/line-reader.ts';
 import { tryParse, rejectingSink } from './rejecting-sink.ts';
 import type { ScannedEvent } from '../../columnar/scanned.ts';
@@ -22,6 +24,15 @@ export class LogReader extends LineReader {
    */
   readonly #otherLines = new LogEvents(this.#fields);
 
+  readonly #clock = new LogClock();
+  /** Only the events that are read again as evidence need their times, and the first one, from which they count. */
+  readonly #needsTimes: boolean;
+
+  constructor(options: ReaderOptions) {
+    super(options);
+    this.#needsTimes = options.picker !== undefined;
+  }
+
   protected override scanEvents(last: boolean): number {
     const consumed = super.scanEvents(last);
     return last && this.lastIndex < 0 ? -1 : consumed;
@@ -36,7 +47,8 @@ export class LogReader extends LineReader {
     const record = this.parse(text);
     if (record === undefined)
       return tryParse(() => this.#otherLines.line(text.trimEnd())) && this.#fields.count === 0;
-    if (record['process'] === 'nemesis') return this.record(record, from, to);
+    if (record['process'] === 'nemesis')
+      return this.record({ ...record, time: this.#clock.read(text) }, from, to);
     const processStart = findProcessField(this.bytes, from);
     const withoutPrefix = this.parse(this.bytes.toString('utf8', processStart, to));
     return (
@@ -53,6 +65,10 @@ export class LogReader extends LineReader {
     const { value } = event;
     if (value < NIL && value !== NONE && isTimeoutError(this.builder.values.of(value)))
       return false;
+    if (this.#needsTimes || this.lastIndex < 0) {
+      const lineStart = from === 0 ? 0 : this.bytes.lastIndexOf(NEWLINE, from - 1) + 1;
+      event.time = this.#clock.read(this.bytes.toString('latin1', lineStart, from)) ?? Number.NaN;
+    }
     return super.take(event, from);
   }
 

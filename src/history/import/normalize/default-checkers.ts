@@ -16,20 +16,29 @@ import { surveyEvents } from '../../survey.ts';
 export const DEFAULT_CHECKER_NOTE =
   'as in Jepsen or Maelstrom (inferred from the operations; override with --model or --checker)';
 
+/** Returns whether one of Maelstrom's workloads only has to converge, although its operations do not show that. */
+export function isConvergent(workload: string | undefined): boolean {
+  return workload === 'g-set' || workload === 'g-counter' || workload === 'pn-counter';
+}
+
 /**
  * Selects the checker that the original tool would use, and renames the operations for it. Other histories are returned
  * unchanged.
  */
-export function withDefaultChecker(history: History): {
+export function withDefaultChecker(
+  history: History,
+  workload?: string,
+): {
   history: History;
   notes: readonly string[];
 } {
   const { events } = history;
-  const check = checkerFor(events);
+  const check = checkerFor(events, workload);
   if (check === undefined) return { history, notes: [] };
   const note = `checked with ${check}, ${DEFAULT_CHECKER_NOTE}`;
-  // Maelstrom marks the final reads of a broadcast, so the other reads may be stale even if the run was cut short.
-  const stale = surveyEvents(events).names.has('broadcast') && { staleReads: true };
+  // Maelstrom's workloads allow stale reads, even if the run was cut short before it showed one.
+  const mayBeStale = isConvergent(workload) || surveyEvents(events).names.has('broadcast');
+  const stale = mayBeStale && { staleReads: true };
   const header = { ...history.header, checks: [check], ...stale };
   if (check !== 'set-full') return { history: { ...history, header }, notes: [note] };
   let duplicateReads = 0;
@@ -50,7 +59,10 @@ export function withDefaultChecker(history: History): {
   };
 }
 
-function checkerFor(events: readonly HistoryEvent[]): string | undefined {
+function checkerFor(
+  events: readonly HistoryEvent[],
+  workload: string | undefined,
+): string | undefined {
   const { names: fs, microNames, hasRareField, hasOnlySuccesses } = surveyEvents(events);
   if (fs.has('echo')) return fs.size === 1 ? 'echo' : undefined;
   if (fs.has('generate')) return fs.size === 1 ? 'unique-ids' : undefined;
@@ -70,7 +82,9 @@ function checkerFor(events: readonly HistoryEvent[]): string | undefined {
   if (isOnly(fs, 'enqueue', 'dequeue'))
     return hasFinal || (!hasOnlySuccesses && isBrokerQueue(events)) ? 'total-queue' : undefined;
   if (fs.has('broadcast')) return isOnly(fs, 'broadcast', 'read') ? 'set-full' : undefined;
-  if (!hasFinal || !isOnly(fs, 'add', 'read')) return undefined;
+  if (!isOnly(fs, 'add', 'read')) return undefined;
+  if (isConvergent(workload)) return workload === 'g-set' ? 'set-full' : 'pn-counter';
+  if (!hasFinal) return undefined;
   return isCounter(events) ? 'pn-counter' : 'set-full';
 }
 

@@ -21,15 +21,25 @@ type Json = Record<string, unknown>;
  */
 export type Ordering = 'detect' | (() => Order) | undefined;
 
+/** What is known about a history apart from its file. */
+export interface RunContext {
+  /** The name of the run's workload, if its log records one. */
+  readonly workload?: string | undefined;
+  /** Whether the file is a concatenation of several, so that only the times order its events. */
+  readonly isJoined?: boolean | undefined;
+}
+
 export class EventImporter implements RecordImporter {
   readonly #normalizer: EventNormalizer;
   readonly #order: Ordering;
+  readonly #context: RunContext;
   /** The records that are held back until they can be sorted. */
   readonly #unsorted: Row[] = [];
 
-  constructor(timedOut: TimeoutPolicy = 'failed', order?: Ordering) {
+  constructor(timedOut: TimeoutPolicy = 'failed', order?: Ordering, context: RunContext = {}) {
     this.#normalizer = new EventNormalizer(timedOut);
     this.#order = order;
+    this.#context = context;
   }
 
   get annotations(): ReadonlySet<string> {
@@ -45,6 +55,7 @@ export class EventImporter implements RecordImporter {
   }
 
   accept(record: Json, text: string, line: number, clock: EventClock): boolean {
+    if (this.#context.isJoined === true) delete record['index'];
     if (typeof this.#order === 'function') {
       this.#unsorted.push({ record, at: parseTimestamp(record['time']), run: null, text, line });
       return false;
@@ -66,7 +77,7 @@ export class EventImporter implements RecordImporter {
   }
 
   inferHeader(recorded: History, sink: RecordSink): History {
-    const { history, notes } = withDefaultChecker(recorded);
+    const { history, notes } = withDefaultChecker(recorded, this.#context.workload);
     for (const note of notes) sink.note(note);
     return history;
   }

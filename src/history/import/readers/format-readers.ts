@@ -28,14 +28,18 @@ export function createFormatReader(
   map: ColumnMap | undefined,
 ): FormatReader {
   if (format === 'jsonl') return createJsonLinesReader(parser);
-  const reader = createExternalReader(format, parser, map);
+  const fields = new NamedFields(parser, map);
+  const reader = createExternalReader(format, parser, fields, map);
   return {
     ...reader,
     reserve: (fraction) => parser.reserve(fraction),
     finish(last) {
       reader.push(last);
       reader.finish();
-      return parser.finish('');
+      return {
+        ...parser.finish(''),
+        ...(format === 'log' && fields.count === 0 && { isTextForm: true }),
+      };
     },
   };
 }
@@ -45,9 +49,9 @@ type ExternalReader = Omit<FormatReader, 'finish' | 'reserve'> & { finish(): voi
 function createExternalReader(
   format: Exclude<Format, 'jsonl'>,
   parser: HistoryParser,
+  fields: NamedFields,
   map: ColumnMap | undefined,
 ): ExternalReader {
-  const fields = new NamedFields(parser, map);
   switch (format) {
     case 'edn':
     case 'reformatted':

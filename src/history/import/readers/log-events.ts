@@ -6,6 +6,7 @@
 import { type Edn, EdnError, EdnReader, ednValue } from '../../formats/edn.ts';
 import { JsonObjects } from './json-objects.ts';
 import { jsonRecord } from './json-events.ts';
+import { LogClock } from './log-clock.ts';
 import type { NamedFields } from './named-fields.ts';
 import { parseWord } from '../rows/printed.ts';
 import type { RecordSink } from '../../formats/record-sink.ts';
@@ -56,6 +57,7 @@ const UNFINISHED_LINE = /[[{,]\s*$/;
 export class LogEvents {
   readonly #fields: NamedFields;
   readonly #objects: JsonObjects;
+  readonly #clock = new LogClock();
   #line = 0;
   #events = 0;
   #firstLine = '';
@@ -78,6 +80,8 @@ export class LogEvents {
     if (this.#firstLine === '') this.#firstLine = text.trim();
     const record = logRecord(text, this.#line, this.#fields.sink);
     if (record !== undefined) {
+      const time = this.#clock.read(text);
+      if (time !== undefined) record['time'] = time;
       this.#fields.logged(record, text, this.#line);
       return this.#afterEvent();
     }

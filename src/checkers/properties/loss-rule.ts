@@ -1,0 +1,117 @@
+/**
+ * Decides which reads of a set or a queue can show a loss if the history marks none as final. `lastReadsFinal` in the header
+ * holds the user's answer, if there is one.
+ */
+import { firstWhere } from '../../base/first-where.ts';
+import type { NemesisEvent } from '../../history/event.ts';
+import { asFaults } from '../../history/jepsen-faults.ts';
+import { type Call, isOk } from '../calls.ts';
+import type { Calls } from './property.ts';
+
+export interface LossRule {
+  /** Returns whether the read must be up to date. */
+  readonly isFinal: (read: Call) => boolean;
+  /** The reads that may or may not be final. They prevent a pass if they lack an element. */
+  readonly ambiguous: readonly Call[];
+  /** The number of successive reads that show a loss although none of them is final. */
+  readonly confirmingReads: number;
+  /** A sentence for the evidence, with a leading space, if the rule rests on an assumption. */
+  readonly caveat: string;
+}
+
+/** The operations on one set or queue, in invocation order and with any outcome. */
+export interface Observations {
+  readonly updates: readonly Call[];
+  readonly reads: readonly Call[];
+  /** These may need a pass over the reads, so they are called only if the rule depends on them. */
+  readonly mayBeStale: () => boolean;
+  readonly longestLagNs: (lastReads: readonly Call[]) => number;
+}
+
+/** A pause lasts at least this long, this many mean intervals between updates, and this many times the longest lag. */
+const PAUSE = { ns: 1e9, intervals: 5, lags: 3 };
+
+export const FINALITY_ADVICE =
+  'If the system had converged before the last read of each client, use --assume final-reads=yes.';
+
+export function createRule(isFinal: LossRule['isFinal'], caveat = ''): LossRule {
+  return { isFinal, ambiguous: [], confirmingReads: Infinity, caveat };
+}
+
+export function inferLossRule(calls: Calls, observations: Observations): LossRule {
+  const { updates, reads } = observations;
+  const lastUpdate = updates.at(-1)?.call ?? -1;
+  const lastReads = listLastReads(reads, lastUpdate);
+  const assumed = calls.header['lastReadsFinal'];
+  if (assumed === false) return createRule(() => false);
+  if (assumed === true) {
+    const finals = new Set(lastReads);
+    return createRule((read) => finals.has(read), ' The last reads were assumed to be final.');
+  }
+  if (!observations.mayBeStale())
+    return {
+      isFinal: ({ ret }) => ret > lastUpdate,
+      ambiguous: lastReads,
+      confirmingReads: 2,
+      caveat:
+        ' No operation is marked as final and no read was stale, so the last read was taken as the final one.',
+    };
+  const quietNs = createQuietTimer(updates, calls.nemesis ?? []);
+  let pauseNs = Math.max(PAUSE.ns, PAUSE.intervals * meanIntervalNs(updates));
+  const isFinal = (read: Call): boolean => quietNs(read) >= pauseNs;
+  if (reads.some(isFinal))
+    pauseNs = Math.max(pauseNs, PAUSE.lags * observations.longestLagNs(lastReads));
+  const caveat =
+    ' No operation is marked as final, so a read after a pause without updates or faults was taken as the final one.';
+  // A final read that failed still shows that the earlier ones were not final.
+  return { ...createRule(isFinal, caveat), ambiguous: reads.some(isFinal) ? [] : lastReads };
+}
+
+/** Identifies the replica that served a read, as far as the history tells. A client is taken to stay with one replica. */
+export function identifyReplica({ invoke }: Call): number | string | undefined {
+  return invoke.node ?? (invoke.unknownClient === true ? undefined : invoke.process);
+}
+
+/** Returns the reads after which no other began on the same replica. */
+export function dropSuperseded(reads: readonly Call[]): Call[] {
+  const latest = new Map(reads.map((read) => [identifyReplica(read), read.call]));
+  return reads.filter((read) => read.ret > (latest.get(identifyReplica(read)) as number));
+}
+
+/**
+ * Returns the last reads after the last update, or else the very last one. They are selected with any outcome, so that an
+ * earlier read never replaces one that failed.
+ */
+function listLastReads(reads: readonly Call[], lastUpdate: number): Call[] {
+  const last = dropSuperseded(reads).filter(({ call }) => call > lastUpdate);
+  return last.length > 0 ? last : reads.slice(-1);
+}
+
+function meanIntervalNs(updates: readonly Call[]): number {
+  const spanNs = (updates.at(-1)?.invoke.time ?? 0) - (updates[0]?.invoke.time ?? 0);
+  return spanNs / Math.max(1, updates.length - 1);
+}
+
+/** Returns a function that measures for how long there had been neither an update nor a fault when a read began. */
+function createQuietTimer(
+  updates: readonly Call[],
+  nemesis: readonly NemesisEvent[],
+): (read: Call) => number {
+  const updatedNs = updates.reduce(
+    (latest, call) => Math.max(latest, (isOk(call) ? call.end : call.invoke)?.time ?? 0),
+    0,
+  );
+  // Jepsen may start a kind of fault several times, and then ends all of them with one action.
+  const activeKinds = new Set<string>();
+  const changes = asFaults(nemesis).flatMap(({ f, time }) => {
+    const [, phase, kind = ''] = /^(start|stop) (.+)$/.exec(f) ?? [];
+    if (phase === undefined) return [];
+    if (phase === 'start') activeKinds.add(kind);
+    else activeKinds.delete(kind);
+    return { time, healedNs: activeKinds.size === 0 ? time : Infinity };
+  });
+  return ({ invoke, end = invoke }) => {
+    const count = firstWhere(changes.length, (i) => (changes[i]?.time as number) > end.time);
+    return invoke.time - Math.max(updatedNs, changes[count - 1]?.healedNs ?? 0);
+  };
+}

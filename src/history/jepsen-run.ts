@@ -1,0 +1,52 @@
+/** Finds what the other files of a Jepsen or Maelstrom test directory say about its history. */
+import { existsSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { HISTORY_FILES } from './jepsen-store.ts';
+import { readHead } from './read-text.ts';
+
+export interface JepsenRun {
+  /** The options of the logged command line. */
+  readonly workload?: string | undefined;
+  readonly consistencyModels?: readonly string[] | undefined;
+  /** The path of the `history.txt` beside a `history.edn`, which may have results that the latter omits. */
+  readonly textForm?: string | undefined;
+  /** The name of the `history.edn` beside a text form, which may mark the final reads. */
+  readonly ednForm?: string | undefined;
+}
+
+/** Returns undefined unless the history is a log, or is named as in a test directory. */
+export async function findJepsenRun(history: string): Promise<JepsenRun | undefined> {
+  const name = basename(history);
+  if (!HISTORY_FILES.includes(name))
+    return name.endsWith('.log') ? readOptions(history) : undefined;
+  const findSibling = (stem: string): string | undefined =>
+    [stem, `${stem}.gz`].map((each) => join(dirname(history), each)).find(existsSync);
+  const log = findSibling('jepsen.log');
+  const edn = findSibling('history.edn');
+  return {
+    ...(log !== undefined && (await readOptions(log))),
+    ...(name.startsWith('history.edn')
+      ? { textForm: findSibling('history.txt') }
+      : { ednForm: edn && basename(edn) }),
+  };
+}
+
+/** Jepsen logs its command line, whereas `hermes maelstrom test` logs its options as JSON. */
+async function readOptions(log: string): Promise<JepsenRun> {
+  // The history can be checked without its log, so an unreadable one is no error.
+  const { text: head } = await readHead(log).catch(() => ({ text: '' }));
+  const [, command = ''] = /jepsen\.core\W+Command line:\s*\n(.*)/.exec(head) ?? [];
+  const [, json = ''] = /jepsen\.core: Running test: (\{".*)/.exec(head) ?? [];
+  const workload = findOption(command, '-w|--workload') ?? /"workload":"(.*?)"/.exec(json)?.[1];
+  const models =
+    findOption(command, '--(?:expected-)?consistency-models?') ??
+    /"consistencyModels":\[(.*?)\]/.exec(json)?.[1];
+  return { workload, consistencyModels: models?.match(/[\w+-]+/g) ?? undefined };
+}
+
+/** Returns the value of an option without its quotes. If the option is repeated, the last value applies, as in Jepsen. */
+function findOption(command: string, names: string): string | undefined {
+  const pattern = new RegExp(`\\s(?:${names})[ =](?:"([^"]*)"|(\\S+))`, 'g');
+  const [, quoted, word] = [...command.matchAll(pattern)].at(-1) ?? [];
+  return quoted ?? word;
+}
