@@ -1,6 +1,7 @@
 /** Finds what the other files of a Jepsen or Maelstrom test directory say about its history. */
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { stripVTControlCharacters } from 'node:util';
 import { HISTORY_FILES } from './jepsen-store.ts';
 import { readHead } from './read-text.ts';
 
@@ -14,11 +15,14 @@ export interface JepsenRun {
   readonly ednForm?: string | undefined;
 }
 
-/** Returns undefined unless the history is a log, or is named as in a test directory. */
+/** Matches the names of files that are certainly no logs. Any other may be a copy of `jepsen.log`, or piped input. */
+const STRUCTURED_FILE = /\.(?:jsonl?|edn|[ct]sv)(?:\.gz)?$/i;
+
+/** Only a history that is named as in a test directory is related to the files beside it. */
 export async function findJepsenRun(history: string): Promise<JepsenRun | undefined> {
   const name = basename(history);
   if (!HISTORY_FILES.includes(name))
-    return name.endsWith('.log') ? readOptions(history) : undefined;
+    return STRUCTURED_FILE.test(name) ? undefined : readOptions(history);
   const findSibling = (stem: string): string | undefined =>
     [stem, `${stem}.gz`].map((each) => join(dirname(history), each)).find(existsSync);
   const log = findSibling('jepsen.log');
@@ -34,7 +38,8 @@ export async function findJepsenRun(history: string): Promise<JepsenRun | undefi
 /** Jepsen logs its command line, whereas `hermes maelstrom test` logs its options as JSON. */
 async function readOptions(log: string): Promise<JepsenRun> {
   // The history can be checked without its log, so an unreadable one is no error.
-  const { text: head } = await readHead(log).catch(() => ({ text: '' }));
+  const { text } = await readHead(log).catch(() => ({ text: '' }));
+  const head = stripVTControlCharacters(text);
   const [, command = ''] = /jepsen\.core\W+Command line:\s*\n(.*)/.exec(head) ?? [];
   const [, json = ''] = /jepsen\.core: Running test: (\{".*)/.exec(head) ?? [];
   const workload = findOption(command, '-w|--workload') ?? /"workload":"(.*?)"/.exec(json)?.[1];
