@@ -263,7 +263,8 @@ describe('one file for each client', () => {
     ['tables with titles', 'csv', toTable],
     ['events with their own indices', 'jsonl', toEvents],
   ])('can be joined, and is not checked alone without a flag: %s', async (_, extension, format) => {
-    const [a, b] = [`./a.${extension}`, `./b.${extension}`];
+    const a = `./a.${extension}`;
+    const b = `./b.${extension}`;
     const check = createStore({ [a]: format(0), [b]: format(1) });
     expect(await check('./')).toEqual(outcome(254, '--join'));
     expect(await check(a, b)).toEqual(outcome(2, 'is valid with --join', '2 histories: 2 unknown'));
