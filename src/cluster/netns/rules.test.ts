@@ -1,7 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { NETNS } from './addresses.ts';
 import { isClean } from './fake-iptables.case.ts';
-import { formatInstall, parseCounters, buildRules, formatRemoval } from './rules.ts';
+import {
+  formatInstall,
+  parseCounters,
+  buildIsolationRules,
+  buildRules,
+  formatRemoval,
+} from './rules.ts';
 
 const getAddresses = (node: string): readonly string[] => NETNS.addresses(node);
 
@@ -18,7 +24,7 @@ describe('addresses', () => {
 });
 
 describe('fault rules', () => {
-  test('drops one direction of a cut link at both ends', () => {
+  test('drops one direction of a cut link at the receiver, and its TCP at the sender', () => {
     const rules = buildRules(7, [['n1', 'n2']], { type: 'cut' }, getAddresses);
     expect([...rules]).toEqual([
       [
@@ -27,9 +33,19 @@ describe('fault rules', () => {
       ],
       [
         'n1',
-        ['-A HERMES-7-OUTPUT -d 10.219.7.102 -j DROP', '-A HERMES-7-OUTPUT -d 10.219.7.2 -j DROP'],
+        [
+          '-A HERMES-7-OUTPUT -d 10.219.7.102 -p tcp -j DROP',
+          '-A HERMES-7-OUTPUT -d 10.219.7.2 -p tcp -j DROP',
+        ],
       ],
     ]);
+  });
+
+  test('drops only TCP at an isolated sender', () => {
+    const drops = buildIsolationRules(7, { addresses: [], ports: [] }).filter((rule) =>
+      rule.endsWith('DROP'),
+    );
+    expect(drops).toEqual(['-A HERMES-7-INPUT -j DROP', '-A HERMES-7-OUTPUT -p tcp -j DROP']);
   });
 
   test('applies loss once, at the receiver', () => {

@@ -10,7 +10,7 @@ import type { Link } from '../../nemesis/fault.ts';
 import type { PacketEffect } from '../../nemesis/link-effects.ts';
 
 /**
- * The effect on a link's packets. `cut` drops all of them at both the sender and the receiver. `lose` drops a share at
+ * The effect on a link's packets. `cut` drops all of them at the receiver, and those of TCP already at the sender. `lose` drops a share at
  * the receiver, either at random or, if `burst` exceeds 1, that many in a row out of every 100·burst/percent packets.
  * With `duplicate`, the copy also passes all other rules and queues.
  */
@@ -24,6 +24,8 @@ export interface Surroundings {
 }
 
 const chain = (id: number, hook: Hook): string => `HERMES-${id}-${hook}`;
+/** Only TCP hides a drop at the sender. For other protocols, `sendto` would fail with EPERM, which no network causes. */
+const SILENT_AT_SENDER = ' -p tcp';
 const HOOKS = ['INPUT', 'OUTPUT'] as const;
 type Hook = (typeof HOOKS)[number];
 
@@ -44,7 +46,8 @@ export function buildRules(
     if (effect.type !== 'duplicate')
       for (const address of getAddresses(from)) add(to, 'INPUT', `-s ${address}`);
     if (effect.type === 'cut')
-      for (const address of getAddresses(to)) add(from, 'OUTPUT', `-d ${address}`);
+      for (const address of getAddresses(to))
+        add(from, 'OUTPUT', `-d ${address}${SILENT_AT_SENDER}`);
     if (effect.type === 'duplicate')
       for (const address of getAddresses(to))
         // `--socket-exists` excludes the copy, which traverses the same chain but has no socket and must not be counted
@@ -54,7 +57,7 @@ export function buildRules(
   return rules;
 }
 
-/** Returns the rules that drop all of a node's traffic, except for loopback, DNS and its surroundings. */
+/** Returns the rules that drop a node's incoming packets and its outgoing TCP, except for loopback, DNS and its surroundings. */
 export function buildIsolationRules(id: number, { addresses, ports }: Surroundings): string[] {
   const directions = [
     { hook: 'INPUT', device: '-i', peer: '-s', peerPort: '--sport', ownPort: '--dport' },
@@ -67,8 +70,9 @@ export function buildIsolationRules(id: number, { addresses, ports }: Surroundin
       ...['udp', 'tcp'].map((protocol) => `-p ${protocol} ${peerPort} 53`),
       ...ports.map((port) => `-p tcp ${ownPort} ${port}`),
     ];
-    const rules = [...exceptions.map((match) => `${match} -j RETURN`), '-j DROP'];
-    return rules.map((rule) => `-A ${chain(id, hook)} ${rule}`);
+    const rules = exceptions.map((match) => ` ${match} -j RETURN`);
+    const drop = `${hook === 'OUTPUT' ? SILENT_AT_SENDER : ''} -j DROP`;
+    return [...rules, drop].map((rule) => `-A ${chain(id, hook)}${rule}`);
   });
 }
 
