@@ -35,16 +35,23 @@ export interface ClusterKind {
 
 const POLL = { timeout: 60_000, interval: 50 };
 
-/** A server that logs each request, and responds with a value that identifies its incarnation. */
+/** A server that logs each request and datagram, and responds with a value that identifies its incarnation. */
 export function memberScript(host: string, port: number): string {
   return `
     const incarnation = Math.random() + (process.env.BUILD ?? '');
     process.on('SIGTERM', () => console.log('shutting down') ?? process.exit());
+    const udp = dgram.createSocket('udp4').on('message', (text) => console.log('datagram ' + text)).bind(${port}, '${host}');
     net.createServer((s) => readline.createInterface(s).on('error', () => {}).on('line', (line) => {
       console.log('received', line);
-      const [op, host, port] = line.split(' ');
+      const [op, host, port, text] = line.split(' ');
       if (op === 'exit') process.exit(3);
       if (op === 'cwd') return s.end(process.cwd());
+      if (op === 'send') return udp.send(text, +port, host, (error) => s.end(error?.code ?? 'sent'));
+      if (op === 'unpack') {
+        const path = '/tmp/hermes-unpacked-' + incarnation;
+        fs.writeFileSync(path, '', { mode: 0o700 });
+        return fs.access(path, fs.constants.X_OK, (error) => fs.rm(path, () => s.end(error?.code ?? 'executable')));
+      }
       if (op !== 'dial') return s.end(incarnation);
       const peer = net.connect({ host, port, timeout: 1000 }).on('error', () => {});
       peer.on('connect', () => s.end('reached')).on('timeout', () => peer.destroy()).on('close', () => s.end());
@@ -126,6 +133,40 @@ export function driverConforms(kind: ClusterKind): void {
         expect(await ask('n1', 'cwd')).toBe((await member('n1')).dataDir);
       },
     );
+
+    test.skipIf(kind.layout !== undefined)(
+      "lets a target's program unpack code in /tmp",
+      async () => {
+        expect(await ask('n1', 'unpack')).toBe('executable');
+      },
+    );
+
+    test('drops datagrams without an error at their sender', async () => {
+      const { listen, service, addresses } = await member('n2');
+      const send = (text: string): Promise<string> =>
+        ask('n1', `send ${listen.host} ${(service ?? listen).port} ${text}`);
+      const links = [
+        ['n1', 'n2'],
+        ['n2', 'n1'],
+      ] as const;
+      const kinds = addresses.length === 0 ? [] : (['partition', 'loss'] as const);
+      for (const [i, fault] of kinds.entries()) {
+        await inject(system, {
+          id: 10 + i,
+          kind: fault,
+          // This shape also isolates a pod from everything else.
+          ...(fault === 'partition' && { shape: 'one' }),
+          nodes: ['n1'],
+          links,
+          params: { percent: 100 },
+        });
+        expect(await send('lost')).toBe('sent');
+        expect(await undo(system, 10 + i)).toMatchObject({ bitten: true });
+      }
+      await send('healed');
+      await expect.poll(() => readLog('n2'), POLL).toMatch('datagram healed');
+      expect(await readLog('n2')).not.toMatch('datagram lost');
+    });
 
     test('pauses and resumes a member', async () => {
       const before = await ask('n1');

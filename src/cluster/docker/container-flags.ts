@@ -94,11 +94,12 @@ export function programFlags(spec: ProgramSpec, { command, args, env = {} }: Com
     ...confine([], labels),
     '--user',
     '65534:65534',
-    // The process limit allows a server's threads, but stops a fork bomb.
     '--tmpfs',
     '/run:mode=1777',
+    // Docker's default is noexec, but servers such as those on the JVM unpack native code here.
     '--tmpfs',
-    '/tmp',
+    '/tmp:exec',
+    // The process limit allows a server's threads, but stops a fork bomb.
     '--pids-limit',
     '1024',
     ...Object.entries(env).flatMap(([key, value]) => ['--env', `${key}=${value}`]),
