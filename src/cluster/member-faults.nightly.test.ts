@@ -14,6 +14,12 @@ test('the pass is weak if a node cannot rejoin with its data', async () => {
   expect(JSON.stringify(results)).toMatch(/n2 did not rejoin .*set members\.returnsEmpty/);
 });
 
+test('an emptied node that cannot rejoin is removed and emptied once more', async () => {
+  const results = await changeMembers(dir, ['declares', 'joins-late'], { shape: 'leave' });
+  expect(results).toMatchObject({ valid: true, starts: ['first', 'joining', 'joining'] });
+  expect(results.changes).toEqual(['leave n2', 'leave n2', 'leave n2', 'join n2']);
+});
+
 test('a node that cannot leave is not emptied', async () => {
   const fault = { shape: 'remove', links: [['n3', 'n2']] } as const;
   const results = await changeMembers(dir, ['refuses', 'declares'], fault);

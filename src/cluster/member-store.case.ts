@@ -23,6 +23,8 @@ export type Behaviour =
   | 'needs-empty'
   /** The target declares `returnsEmpty`. */
   | 'declares'
+  /** A join is refused until the node has been removed and emptied a second time. */
+  | 'joins-late'
   /** The removal is refused. */
   | 'refuses'
   /** The error of the removal quotes secrets. */
@@ -45,6 +47,7 @@ async function send(url: string, body: string, signal: AbortSignal): Promise<str
 function serve([name, host, port, primary, start]: readonly string[]): void {
   const values = new Map<string, string>();
   let isLossy = false;
+  let removals = 0;
   if (existsSync('removed') || (start === 'again' && !existsSync('data'))) process.exit(1);
   writeFileSync('data', '');
   if (name !== 'n1') console.log(start);
@@ -54,6 +57,9 @@ function serve([name, host, port, primary, start]: readonly string[]): void {
     if (isLossy) values.clear();
     if (kind === 'key') return values.get(key) ?? 'null';
     if (kind === 'leave' && has('refuses')) throw new Error('refused');
+    if (kind === 'leave') removals++;
+    // Each emptying is preceded by a removal that confirms the first one.
+    if (kind === 'join' && has('joins-late') && removals < 3) throw new Error('refused');
     console.log(kind, key);
     if (kind === 'leave' && has('loses-data')) isLossy = true;
     return 'null';

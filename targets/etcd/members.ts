@@ -26,8 +26,29 @@ export const members: NonNullable<Target['members']> = {
       ? { voter: recipient, member: await findMember(node, recipient, signal) }
       : await findCommittedMember(node, signal);
     if (member !== undefined) await send(voter, 'cluster/member/remove', { ID: member.ID }, signal);
+    if (recipient === undefined) await assertForgotten(node, signal);
   },
 };
+
+/** An empty node takes its id from the first peer that responds, so none may still list the removed one. */
+async function assertForgotten(node: NodeInfo, signal: AbortSignal): Promise<void> {
+  const check = async (peer: NodeInfo): Promise<void> => {
+    const member = await findMember(node, peer, signal).catch(() => undefined);
+    if (member !== undefined) throw new Error(`${peer.name} has not applied the removal yet`);
+  };
+  await Promise.all(listPeers(node).map(check));
+}
+
+function listPeers(node: NodeInfo): NodeInfo[] {
+  return (node.places ?? [])
+    .filter(({ name }) => name !== node.name)
+    .map(({ name, outside, ports }) => ({
+      ...node,
+      name,
+      host: outside,
+      port: ports['client'] as number,
+    }));
+}
 
 /** It reads the metrics, because a status request makes a member panic while it is being removed (etcd#21966). */
 export async function findLeader(nodes: readonly NodeInfo[]): Promise<string | undefined> {
@@ -51,12 +72,11 @@ function findCommittedMember(
   node: NodeInfo,
   signal: AbortSignal,
 ): Promise<{ voter: NodeInfo; member: EtcdMember | undefined }> {
-  const ask = async ({ name, outside, ports }: NodePlace) => {
-    const voter = { ...node, name, host: outside, port: ports['client'] as number };
+  const ask = async (voter: NodeInfo) => {
     await send(voter, 'kv/range', { key: keyName(node, 0) }, signal);
     return { voter, member: await findMember(node, voter, signal) };
   };
-  return Promise.any((node.places ?? []).filter(({ name }) => name !== node.name).map(ask));
+  return Promise.any(listPeers(node).map(ask));
 }
 
 /** A member has no name until it has started, so its address identifies it. */

@@ -172,6 +172,11 @@ export class MemberRestoration implements Restorer {
       yield* members.leave(node);
     }
     if (yield* this.#retryAfterOutages(join)) return;
+    // An empty node may have taken its former identity from a member that had not applied the removal yet.
+    if (this.emptied.has(node)) {
+      yield* this.#empty([node]);
+      if (yield* this.#retryAfterOutages(join)) return;
+    }
     const problem = `did not rejoin within ${JOIN_TIMEOUT_MS / 1000} s`;
     this.missing.set(node, `${node} ${problem}`);
     members.reportMissing?.(node, problem);
