@@ -46,6 +46,9 @@ const TABLE: readonly Row[] = [
     log: /^0 ✔ n5 has replaced n2: view \d+ {n1 n4 n5}/,
   },
   { command: 'join', serves: 'n5', views: /^0 ✔ n5 has joined.*the voters are still n1 n2 n3/s },
+  { command: 'leave n1 --stop', views: /^254 .*no node could serve/s },
+  { command: 'kill n5', log: /^0 / },
+  { command: 'restart n5', serves: 'n5', log: /^0 n5 restarted.*: (not )?serving/ },
   {
     command: 'leave n1',
     serves: 'n5',
@@ -125,6 +128,15 @@ test.each(selectVariants(PROTOCOLS, (name) => name === 'raft'))(
   },
   300_000,
 );
+
+test('a join names the silent voter that it has removed (nightly)', async () => {
+  expect(await run('up --protocol raft')).toMatch(/^0 /);
+  expect(await run('kill n3')).toMatch(/^0 /);
+  // RF-20 removes a voter after ten election timeouts, which a new leader counts again.
+  await expect
+    .poll(() => run('join'), { interval: 6000, timeout: 120_000 })
+    .toMatch(/n3 was removed, because it did not respond; to rejoin: .* join --node n3/);
+}, 150_000);
 
 test('solo depends on its first node (nightly)', async () => {
   expect(await run('up --protocol solo')).toMatch(/^0 /);

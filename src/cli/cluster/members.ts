@@ -67,8 +67,23 @@ export async function joinNode(
       lines.push(
         `  it stores all data but does not vote on views; the voters are still ${before.voters.join(' ')}`,
       );
+    lines.push(...describeEvictions(before, extractView(status).members, cluster));
     return { ...buildChange(node.name, status, ms, lines), address, keys };
   });
+}
+
+/** The leader of a log removes the voters that have long been silent when it adds one. */
+export function describeEvictions(
+  { voters, areFixed }: Voters,
+  expected: readonly NodeName[],
+  cluster: string,
+): string[] {
+  return voters
+    .filter((name) => !areFixed && !expected.includes(name))
+    .map(
+      (name) =>
+        `  ${name} was removed, because it did not respond; to rejoin: hermes cluster join --node ${name}${nameFlag(cluster)}`,
+    );
 }
 
 /** Starts a new node. Where it would have to be added by a command, that must be able to succeed. */

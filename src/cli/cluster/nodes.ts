@@ -179,7 +179,10 @@ async function describeRestartedNode(
       const view = epoch === 0 ? '' : ` in view ${epoch}`;
       return `, incarnation ${incarnation}: serving${view} with ${plural(status.keys['all'] ?? 0, 'key')}`;
     }
-    if (state === 'left')
+    // A restarted node may report a configuration from before it joined, until it has heard from a leader.
+    const isStale =
+      state === 'left' && (await fetchVoters(description, target)).members.includes(name);
+    if (state === 'left' && !isStale)
       return `, incarnation ${incarnation}: it has left the cluster; to rejoin: hermes cluster join --node ${name}${nameFlag(cluster)}`;
     if (state === 'lost') {
       const protocol = findProtocol(description.target);
@@ -187,7 +190,7 @@ async function describeRestartedNode(
       return `: ${problem} (LOST); ${remedy}`;
     }
     if (performance.now() > end)
-      return `, incarnation ${incarnation}: not serving yet (${formatTransfer(status) || state}); to follow it: hermes cluster status --watch${nameFlag(cluster)}`;
+      return `, incarnation ${incarnation}: not serving yet (${isStale ? 'no leader' : formatTransfer(status) || state}); to follow it: hermes cluster status --watch${nameFlag(cluster)}`;
     await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
   }
 }

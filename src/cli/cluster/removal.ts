@@ -14,6 +14,7 @@ import {
 import {
   addNode,
   buildChange,
+  describeEvictions,
   describeOpenJoin,
   type MembershipChange,
   POLL_INTERVAL_MS,
@@ -23,7 +24,7 @@ import {
 } from './members.ts';
 import { nameFlag } from './status-text.ts';
 import { extractView, formatAcceptors, formatView, quorumSize } from './view-text.ts';
-import { fetchVoters, requireQuorum, type Voters } from './voters.ts';
+import { fetchVoters, hasQuorum, requireQuorum, type Voters } from './voters.ts';
 
 /** Removes a member gracefully and stops its process. One that still votes is stopped only if `stop` is set. */
 export async function leaveNode(
@@ -39,6 +40,13 @@ export async function leaveNode(
     const target = await loadChangeableTarget(description.target);
     const before = await fetchVoters(description, target);
     checkCanLeave(node, before, cluster);
+    const stillVotes = before.areFixed && before.voters.includes(name);
+    const others = before.available.filter((each) => each !== name);
+    if (stop && stillVotes && !hasQuorum(before.voters, others))
+      throw new UserError(
+        `stopping ${name} would leave fewer than ${quorumSize(before.voters)} of the voters ${before.voters.join(' ')}, and no node could serve.`,
+        `Omit --stop, so that ${name} keeps voting.`,
+      );
     onPhase('waiting for a view without the node');
     onState(
       `${name} leaves only if its removal was already proposed. To check: hermes cluster status${flag}`,
@@ -51,7 +59,7 @@ export async function leaveNode(
         `Check the cluster with: hermes cluster status${flag}`,
       );
     });
-    const stopped = stop || !(before.areFixed && before.voters.includes(name));
+    const stopped = stop || !stillVotes;
     if (stopped) await supervisor.call('retire', { node: name });
     const { status } = await waitForViewWithout(name, description, target, deadline);
     const ms = Math.round(performance.now() - startedAt);
@@ -129,6 +137,7 @@ export async function replaceNode(
       `✔ ${node.name} has replaced ${name}${formatViewSuffix(after.status)}   ${node.host}:${node.port}   ${duration(ms)}`,
     ];
     if (lostVoters.length > 0) lines.push(`  ${formatAcceptors(after.voters, lostVoters)}`);
+    lines.push(...describeEvictions(before, [name, ...after.voters], cluster));
     const acceptors = after.voters.filter((each) => !lostVoters.includes(each));
     return { ...buildChange(node.name, after.status, ms, lines), replaced: name, acceptors };
   });

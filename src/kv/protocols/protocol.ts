@@ -82,7 +82,7 @@ export interface MembershipCommands {
 export interface MemberEvidence {
   /** The initial members, if the log records them. */
   readonly initial?: readonly NodeId[];
-  /** The latest members, if the log records a membership change. */
+  /** The latest members, if the log records a view or a membership change. */
   readonly current?: readonly NodeId[];
   /** Whether another node appears in the log. */
   readonly hasPeers?: boolean;

@@ -1,7 +1,6 @@
 /**
- * Decides which authenticated peers belong to this replica's cluster. Both ends of a link introduce themselves with
- * their directory, their initial members and the directory by which they know the other, so both reach the same
- * conclusion. A peer of an earlier release sends no introduction, and is admitted.
+ * Decides which authenticated peers belong to this replica's cluster, and remembers them. A peer of an earlier release
+ * sends no introduction, and is admitted.
  *
  * A directory that its peers have not accepted yet may have been started wrongly, so its clients wait at the gate until
  * the running peers have had time to connect.
@@ -27,6 +26,7 @@ import {
   listFlaggedMembers,
 } from './initial-members.ts';
 import type { InputGate } from './input-gate.ts';
+import { type Conflict, findConflict, type Introduction } from './introduction.ts';
 
 export interface AdmissionHost {
   readonly gate: Pick<InputGate<never>, 'isClosed' | 'close' | 'open'>;
@@ -34,20 +34,26 @@ export interface AdmissionHost {
   onRejected(error: UserError): void;
 }
 
+/** Stands for the directory of a peer that has sent no introduction, until it sends one. */
+const UNKNOWN_DIRECTORY: Directory = { id: 'unknown', origin: 'empty' };
+
 export class Admission {
   readonly #options: HostOptions;
   readonly #host: AdmissionHost;
+  readonly #name: NodeName;
   readonly #stored: ClusterRecord | undefined;
   #record!: ClusterRecord;
   /** The initial members that this replica presents, which are not in `#record` until they are confirmed. */
   #members: readonly NodeName[] | undefined;
   /** The initial members that have never accepted this directory. */
   #unconfirmedBy: readonly NodeName[] = [];
+  #hasAdmitted = false;
   #saving: Promise<void> = Promise.resolve();
 
   /** @param stored The result of `Admission.read`. */
   constructor(options: HostOptions, stored: ClusterRecord | undefined, host: AdmissionHost) {
     this.#options = options;
+    this.#name = nodeName(options.self.id);
     this.#stored = stored;
     this.#host = host;
   }
@@ -59,21 +65,24 @@ export class Admission {
 
   /** The initial members with which the state machine must boot. */
   get initialMembers(): readonly NodeId[] {
-    return this.#stored?.initialMembers?.map(toId) ?? listFlaggedMembers(this.#options);
+    const stored = this.#stored?.initialMembers?.map((name) => nodeId(name) as NodeId);
+    return stored ?? listFlaggedMembers(this.#options);
   }
 
-  /** Whether the replica can stop without harm, because it has not served yet and no peer knew it before this start. */
+  /** An old log in which no other node appears may still be that of a leader whose followers never took a request. */
+  get isAssumedAlone(): boolean {
+    return this.#record.initialMembers === undefined && this.#members?.join() === this.#name;
+  }
+
+  /** Whether this start found the directory empty, and has neither served a client nor admitted a peer. */
+  get isUnused(): boolean {
+    return this.#stored === undefined && this.#isOnProbation && !this.#hasAdmitted;
+  }
+
+  /** Whether the replica can stop without harm, because it has not served yet and was never part of a cluster. */
   get #isOnProbation(): boolean {
-    return this.#host.gate.isClosed && Object.keys(this.#stored?.peers ?? {}).length === 0;
-  }
-
-  /** Whether the replica is the only initial member, which may be due to a forgotten flag. */
-  get #isAloneByDefault(): boolean {
-    return this.#options.acceptors === undefined && this.#members?.join() === this.#name;
-  }
-
-  get #name(): NodeName {
-    return nodeName(this.#options.self.id);
+    const isNew = this.#record.directory.origin !== 'upgrade' && !hasPeers(this.#stored);
+    return isNew && this.#host.gate.isClosed;
   }
 
   /**
@@ -92,14 +101,20 @@ export class Admission {
     this.#members = members?.map(nodeName);
     const peers = stored?.peers ?? {};
     this.#record = { directory, initialMembers: isCertain ? this.#members : undefined, peers };
-    const isNew = Object.keys(peers).length === 0;
     this.#unconfirmedBy = (this.#members ?? []).filter(
       (name) => name !== this.#name && peers[name] === undefined,
     );
-    const awaitsPeers = this.#isAloneByDefault
-      ? isNew && options.peerListen !== undefined
-      : this.#unconfirmedBy.length > 0 && (isNew || directory.origin === 'bootstrap');
-    if (awaitsPeers) this.#host.gate.close();
+    if (this.#awaitsPeers()) this.#host.gate.close();
+  }
+
+  #awaitsPeers(): boolean {
+    if (this.isAssumedAlone) return true;
+    const { origin } = this.#record.directory;
+    const isNew = origin !== 'upgrade' && !hasPeers(this.#record);
+    if (this.#unconfirmedBy.length > 0) return isNew || origin === 'bootstrap';
+    // A replica that is alone may merely lack --peers, which a peer that dials it reveals.
+    const { acceptors, peerListen } = this.#options;
+    return isNew && acceptors === undefined && peerListen !== undefined;
   }
 
   /** Stores the directory's identity, which must be durable before a peer learns it. */
@@ -108,20 +123,25 @@ export class Admission {
       await writeClusterFile(this.#options.dataDir, this.#record);
   }
 
+  /** Admits the clients, because no peer has objected in time. A replica that then serves alone can never rejoin. */
+  async endWait(): Promise<void> {
+    if (this.isAssumedAlone) await this.#update({ initialMembers: this.#members });
+    this.#host.gate.open();
+  }
+
   /** Resolves when everything has been stored. */
   close(): Promise<void> {
     return this.#saving;
   }
 
   introduce(to: NodeId): string {
+    return JSON.stringify(this.#buildIntroduction(nodeName(to)));
+  }
+
+  #buildIntroduction(to: NodeName): Introduction {
     const { directory, peers } = this.#record;
-    const name = nodeName(to);
-    const introduction = {
-      directory,
-      initialMembers: this.#members,
-      peers: { [name]: peers[name] },
-    };
-    return JSON.stringify(introduction satisfies ClusterRecord);
+    const isEstablished = this.#unconfirmedBy.length === 0;
+    return { directory, initialMembers: this.#members, peers: { [to]: peers[to] }, isEstablished };
   }
 
   /** Returns the reason for rejecting a peer, or undefined to admit it. */
@@ -129,62 +149,28 @@ export class Admission {
     const name = nodeName(peer.id);
     const remote = introduction === undefined ? undefined : parseClusterRecord(introduction);
     if (introduction !== undefined && remote === undefined) return 'invalid introduction';
-    const problem = remote && this.#compareDirectories(self, peer, remote);
-    if (problem !== undefined) return problem;
-    const members = remote?.initialMembers?.join(' ');
-    const isConfirmed = members !== undefined && members === this.#members?.join(' ');
-    if (members !== undefined && this.#members !== undefined && !isConfirmed)
-      return this.#reportDifference(name, members);
-    // A log in which no other node appears may still be that of a leader whose followers never took a request.
-    const isAssumedAlone = this.#isAloneByDefault && this.#record.initialMembers === undefined;
-    if (isAssumedAlone && !isConfirmed && this.#isOnProbation)
+    const isConfirmed =
+      this.#members !== undefined && remote?.initialMembers?.join() === this.#members.join();
+    if (this.isAssumedAlone && !isConfirmed)
       return this.#stop(createNotAloneError(this.#options, `a connection from ${name} shows`));
-    if (remote !== undefined) this.#remember(name, remote.directory, isConfirmed);
+    const local = { ...this.#buildIntroduction(name), node: self };
+    const conflict = remote && findConflict(local, { ...remote, node: peer });
+    if (conflict !== undefined) return this.#reject(conflict);
+    this.#hasAdmitted = true;
+    if (isConfirmed && this.#record.initialMembers === undefined)
+      void this.#update({ initialMembers: this.#members });
+    this.#remember(name, remote);
     this.#unconfirmedBy = this.#unconfirmedBy.filter((each) => each !== name);
     if (this.#unconfirmedBy.length === 0) this.#host.gate.open();
     return undefined;
   }
 
-  /** Either side may be wrong, so a replica that serves or has joined a cluster only rejects the link. */
-  #reportDifference(name: NodeName, members: string): string {
-    const difference = `the initial members differ: ${name} has ${members}, but ${this.#name} has ${this.#members?.join(' ')}`;
-    if (!this.#isOnProbation) return difference;
-    return this.#stop(
-      new UserError(
-        difference,
-        'Correct --peers or --acceptors on the replica that is wrong, and empty its directory if it is new. A replica that joins later needs the initial members in --acceptors, and no --bootstrap.',
-      ),
-    );
-  }
-
-  #compareDirectories(self: NodeRef, peer: NodeRef, remote: ClusterRecord): string | undefined {
-    const name = nodeName(peer.id);
-    const isPeerWrong = isDuplicate(peer, remote.directory, this.#record.peers[name]);
-    const isSelfWrong = isDuplicate(self, this.#record.directory, remote.peers[this.#name]);
-    // Neither side can tell which cluster is in use, and a forgotten replica of the old one must not stop the new one.
-    if (isPeerWrong && isSelfWrong)
-      return `${name} and ${this.#name} belong to different clusters with the same name; stop the replicas of the old one`;
-    if (isSelfWrong) return this.#stop(this.#createDuplicateError(name));
-    return isPeerWrong
-      ? `${name} has another data directory than before, but was started with --bootstrap`
-      : undefined;
-  }
-
-  #createDuplicateError(witness: NodeName): UserError {
-    const { dataDir, protocol } = this.#options;
-    const name = this.#name;
-    const replacement =
-      protocol.survives.data === 'memory'
-        ? `To replace the other ${name}, start this one in an empty directory without --bootstrap.`
-        : `${name} can vote only with its original directory.`;
-    const addition =
-      protocol.members === undefined
-        ? ''
-        : ' A new replica needs a new --id, an empty directory and no --bootstrap.';
-    return new UserError(
-      `${witness} knows ${name} with another data directory, so ${dataDir} was bootstrapped although the cluster existed, or two replicas have the same --id`,
-      `${replacement}${addition} A new cluster needs a new --cluster name.`,
-    );
+  #reject({ kind, reason }: Conflict): string {
+    if (kind === 'duplicate') return this.#stop(createDuplicateError(this.#options, reason));
+    if (kind === 'peer' || !this.#isOnProbation) return reason;
+    const hint =
+      'Correct --peers or --acceptors on the replica that is wrong. One that joins later, or starts in an empty directory after others have joined, needs the initial members in --acceptors, and no --bootstrap.';
+    return this.#stop(new UserError(reason, hint));
   }
 
   #stop(error: UserError): string {
@@ -193,24 +179,30 @@ export class Admission {
   }
 
   /** The first directory of a peer is kept, because a replica may return to it after a start in an empty one. */
-  #remember(name: NodeName, directory: Directory, isConfirmed: boolean): void {
-    const { initialMembers, peers } = this.#record;
+  #remember(name: NodeName, introduction: Introduction | undefined): void {
+    const { directory: own, peers } = this.#record;
+    const directory = introduction?.directory ?? UNKNOWN_DIRECTORY;
     const known = peers[name];
-    const isNew = known === undefined || (known.origin === 'empty' && directory.origin !== 'empty');
-    if (!isNew && (initialMembers !== undefined || !isConfirmed)) return;
-    this.#record = {
-      ...this.#record,
-      initialMembers: isConfirmed ? this.#members : initialMembers,
-      peers: { ...peers, [name]: isNew ? directory : known },
-    };
+    if (known !== undefined && (known.origin !== 'empty' || directory.origin === 'empty')) return;
+    // A replica that came later may meet a duplicate first, and must not reject the original on that basis.
+    const isDoubtful = directory.origin === 'bootstrap' && introduction?.isEstablished !== true;
+    if (own.origin !== 'empty' || !isDoubtful)
+      void this.#update({ peers: { ...peers, [name]: directory } });
+  }
+
+  /** A link need not wait for the disk, because a lost update only weakens the checks until the peer reconnects. */
+  #update(change: Partial<ClusterRecord>): Promise<void> {
     const { dataDir, log } = this.#options;
-    // The link need not wait for the disk, because a lost update only weakens the checks until the peer reconnects.
+    this.#record = { ...this.#record, ...change };
     this.#saving = this.#saving
       .then(() => writeClusterFile(dataDir, this.#record))
-      .catch((error: Error) =>
-        log.warn('cannot store the identity of a peer', { peer: name, error: error.message }),
-      );
+      .catch((error: Error) => log.warn('cannot store the cluster file', { error: error.message }));
+    return this.#saving;
   }
+}
+
+function hasPeers(record: ClusterRecord | undefined): boolean {
+  return Object.keys(record?.peers ?? {}).length > 0;
 }
 
 function createDirectory({ inc }: NodeRef, hasData: boolean): Directory {
@@ -219,21 +211,18 @@ function createDirectory({ inc }: NodeRef, hasData: boolean): Directory {
   return { id, origin: hasData ? 'upgrade' : 'empty' };
 }
 
-/**
- * Reports whether a directory claims the first incarnation of a node that is known with another one. Any other
- * directory has only new incarnations, and knows that it has lost its predecessor's votes.
- */
-function isDuplicate(
-  { inc }: NodeRef,
-  directory: Directory,
-  known: Directory | undefined,
-): boolean {
-  if (directory.origin !== 'bootstrap' || known === undefined || known.id === directory.id)
-    return false;
-  // A peer that has seen only a replacement cannot recognize the original when it returns.
-  return known.origin !== 'empty' || inc === FIRST_INCARNATION;
-}
-
-function toId(name: NodeName): NodeId {
-  return nodeId(name) as NodeId;
+function createDuplicateError({ dataDir, protocol, self }: HostOptions, reason: string): UserError {
+  const name = nodeName(self.id);
+  const replacement =
+    protocol.survives.data === 'memory'
+      ? `To replace the other ${name}, start this one in an empty directory without --bootstrap.`
+      : `${name} can vote only with its original directory.`;
+  const addition =
+    protocol.members === undefined
+      ? ''
+      : ' A new replica needs a new --id, an empty directory and no --bootstrap.';
+  return new UserError(
+    `${reason}, so ${dataDir} was bootstrapped although the cluster existed, or two replicas have the same --id`,
+    `${replacement}${addition} A new cluster needs a new --cluster name.`,
+  );
 }

@@ -17,6 +17,8 @@ export interface HostOptions {
   /** The unix socket listener, if it is already bound. */
   readonly listener?: EarlyListener | undefined;
   readonly peerListen: HostPort | undefined;
+  /** The address that `peerListen` would have if the replica had peers. */
+  readonly defaultPeerListen?: HostPort;
   readonly peers: ReadonlyMap<NodeId, HostPort>;
   /** The initial members of the cluster. The default is those in the data directory, or this node and its peers. */
   readonly acceptors?: readonly NodeId[] | undefined;

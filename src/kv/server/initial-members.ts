@@ -76,19 +76,23 @@ export interface Assumption {
 /** Throws a `UserError` if the flags would let a member of a larger cluster form a majority by itself. */
 export function assumeInitialMembers(flags: MemberFlags, evidence: MemberEvidence): Assumption {
   if (evidence.initial !== undefined) return { members: evidence.initial, isCertain: true };
-  // The log then determines the quorums, and the peers may include nodes that joined later.
-  if (evidence.current !== undefined) return { members: flags.acceptors, isCertain: false };
+  // The log then determines the quorums, and earlier releases accepted flags that named any later members.
+  if (evidence.current !== undefined) return { members: undefined, isCertain: false };
   const members = listFlaggedMembers(flags);
   const isAlone = members.every((id) => id === flags.self.id);
   if (isAlone && evidence.hasPeers === true) throw createNotAloneError(flags, 'its data shows');
-  return { members, isCertain: isAlone && flags.acceptors !== undefined };
+  const isAsserted = flags.acceptors !== undefined;
+  // Only nodes with higher ids dial, so the others could not object. A replica that is alone is hardly ever one of them.
+  if (isAlone && !isAsserted && flags.self.id > 0)
+    throw createNotAloneError(flags, 'its id suggests');
+  return { members, isCertain: isAlone && isAsserted };
 }
 
 /** @param witness The start of a clause, such as `its data shows`. */
 export function createNotAloneError({ self, dataDir }: MemberFlags, witness: string): UserError {
   return new UserError(
     `${nodeName(self.id)} was started as the only member, but ${witness} that ${dataDir} belongs to a cluster of several replicas`,
-    'Pass the --peers and --acceptors of its first start.',
+    `Pass the --peers of its first start. If it has always been alone, pass --acceptors ${self.id + 1}.`,
   );
 }
 

@@ -3,7 +3,6 @@
 export class InputGate<T> {
   readonly #pass: (input: T) => void;
   #held: T[] | undefined;
-  #timer: NodeJS.Timeout | undefined;
 
   constructor(pass: (input: T) => void) {
     this.#pass = pass;
@@ -24,16 +23,7 @@ export class InputGate<T> {
 
   open(): void {
     const held = this.#held ?? [];
-    this.discard();
-    for (const input of held) this.#pass(input);
-  }
-
-  openAfter(ms: number): void {
-    if (this.#held !== undefined) this.#timer = setTimeout(() => this.open(), ms);
-  }
-
-  discard(): void {
-    clearTimeout(this.#timer);
     this.#held = undefined;
+    for (const input of held) this.#pass(input);
   }
 }

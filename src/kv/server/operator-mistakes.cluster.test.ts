@@ -1,5 +1,5 @@
 /** Starts real replicas with the wrong flags or directories, and abandons their commands. */
-import { readFileSync, renameSync, rmSync } from 'node:fs';
+import { readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
@@ -100,8 +100,9 @@ describe.each(selectVariants(PROTOCOLS, (name) => name === 'raft'))('%s', (proto
     await reading;
     expect(errors[0]).toMatch(/n3 knows n1 with another data directory.*\n.*new --cluster name/);
     expect([...replies]).not.toContain('nil');
-    // A service manager would restart it, and the flag is rejected by now.
-    expect(await expectRefusal(n1)).toMatch('n3 knows n1 with another data directory');
+    // A service manager would restart it. Its directory was emptied again unless it has met the other duplicate.
+    const flags = readdirSync(n1.data).length === 0 ? ['--bootstrap'] : [];
+    expect(await expectRefusal(n1, ...flags)).toMatch('n3 knows n1 with another data directory');
     expect(n3.stderr()).toMatch(/"remote":"127.0.0.1:\d+","reason":"n1 has another data directory/);
   });
 
@@ -132,6 +133,7 @@ describe.each(selectVariants(PROTOCOLS, (name) => name === 'raft'))('%s', (proto
       makeOld(n1);
       await n1.restart();
       await expectReply(n1, 'GET k', '1');
+      expect(readRecord(n1).initialMembers).toEqual(['n1']);
     },
   );
 });
@@ -149,8 +151,47 @@ test('a second replica with the same id stops, as does a new one with other init
   expect(await expectRefusal(n3, ...copy('b'), '--id', '4')).toMatch(
     /initial members differ: n[12] has n1 n2 n3, but n4 has n1 n2 n4\n.*--acceptors/,
   );
+  // The corrected flags must not contradict the rejected ones.
+  expect(readdirSync(`${n3.data}.b`)).toEqual([]);
   await expectReply(n1, 'SET k 1', 'OK');
   await expectReply(n3, 'GET k', '1');
+});
+
+test('a node that joined later does not take a duplicate for the original', async () => {
+  await using cluster = await start('raft');
+  const [n1, n2, n3] = cluster.nodes as Three;
+  await waitUntilKnown(cluster.nodes);
+  await stop(n1);
+  const n4 = await cluster.add();
+  await waitForLinks(n4, 2);
+  for (const node of [n2, n3]) node.kill('SIGSTOP');
+  await n1.restart(['--bootstrap', '--data', `${n1.data}.duplicate`]);
+  await waitForLinks(n1, 1);
+  for (const node of [n2, n3]) node.kill('SIGCONT');
+  expect(await n1.exited()).toBe(254);
+  await stop(n4);
+  await Promise.all([n1.restart(), n4.restart()]);
+  await waitForLinks(n1, 3);
+});
+
+test('an upgraded replica survives a peer with wrong flags, and stays out of a later cluster', async () => {
+  await using cluster = await start('raft');
+  const [n1, n2, n3] = cluster.nodes as Three;
+  await stop(n1, n2, n3);
+  for (const node of cluster.nodes) makeOld(node);
+  await n3.restart(['--peers', `2=${n2.peerPort}`]);
+  await n2.restart();
+  await eventually(async () => n2.stderr().includes('initial members differ'), n2.stderr);
+  await n1.restart();
+  await expectReply(n2, 'SET k 1', 'OK');
+
+  await stop(n1, n2, n3);
+  makeOld(n1);
+  for (const { data } of [n2, n3]) rmSync(data, { recursive: true });
+  await Promise.all([n2, n3].map((node) => node.restart(['--bootstrap'])));
+  await n1.restart();
+  await eventually(async () => n1.stderr().includes('belong to different clusters'), n1.stderr);
+  expect((await status(n1)).links).toEqual([]);
 });
 
 test('an old leader that took every write stops when a follower connects', async () => {
@@ -159,9 +200,19 @@ test('an old leader that took every write stops when a follower connects', async
   await expectReply(n1, 'SET k 1', 'OK');
   await stop(n1);
   makeOld(n1);
-  expect(await expectRefusal(n1, '--peers', '')).toMatch('has n1 n2 n3, but n1 has n1');
+  expect(await expectRefusal(n1, '--peers', '')).toMatch(/a connection from n[23] shows/);
   await n1.restart();
   await expectReply(n1, 'GET k', '1');
+});
+
+test('an old directory of another node than n1 is alone only if --acceptors says so', async () => {
+  await using cluster = await start('abd');
+  const [, , n3] = cluster.nodes as Three;
+  await stop(...cluster.nodes);
+  makeOld(n3);
+  expect(await expectRefusal(n3, '--peers', '')).toMatch(/its id suggests.*\n.*--acceptors 3/);
+  await n3.restart(['--peers', '', '--acceptors', '3']);
+  await expectReply(n3, 'SET k 1', 'OK');
 });
 
 test('a forgotten replica of an earlier cluster does not stop its successor', async () => {
@@ -207,6 +258,11 @@ test.each(selectVariants(['raft', 'paxos', 'zab']))(
     // A client that closes only its direction looks the same, and receives the outcome.
     const socket = connect(n2.port, '127.0.0.1').end('HERMES LEAVE\r\n');
     expect(Buffer.concat(await socket.toArray()).toString()).toMatch(/^-UNKNOWN .* cancelled/);
+    // One that has waited is certainly gone, so n3 may return before the timeout.
+    const waiting = connect(n2.port, '127.0.0.1');
+    waiting.write('HERMES LEAVE\r\n');
+    await pause(300);
+    expect(Buffer.concat(await waiting.end().toArray()).toString()).toMatch(/ cancelled/);
     await n3.restart();
     await Promise.all(cluster.nodes.map(waitUntilServing));
     await expectReply(n2, 'SET k 1', 'OK');

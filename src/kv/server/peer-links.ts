@@ -139,12 +139,21 @@ export class PeerLinks {
 
   /** Starts listening and dialling. Throws a `UserError` if the port is in use. */
   async open(): Promise<void> {
-    if (this.#options.listen !== undefined) {
-      const server = createServer({ pauseOnConnect: true }, (socket) => this.#accept(socket));
-      await listenOn(server, this.#options.listen, 'replicas');
-      this.#server = server;
-    }
+    if (this.#options.listen !== undefined) await this.listen(this.#options.listen);
     for (const link of this.#links.values()) this.#dial(link);
+  }
+
+  async listen(address: HostPort): Promise<void> {
+    const server = createServer({ pauseOnConnect: true }, (socket) => this.#accept(socket));
+    await listenOn(server, address, 'replicas');
+    this.#server = server;
+  }
+
+  /** Resolves when the accepted connections have been closed too. */
+  async stopListening(): Promise<void> {
+    const server = this.#server;
+    this.#server = undefined;
+    if (server !== undefined) await new Promise((done) => server.close(done));
   }
 
   /** The port on which peers connect. */
@@ -229,8 +238,7 @@ export class PeerLinks {
     clearInterval(this.#supervisor);
     for (const link of this.#links.values()) clearTimeout(link.redial);
     for (const connection of this.#connections()) connection.close();
-    const server = this.#server;
-    if (server !== undefined) await new Promise((done) => server.close(done));
+    await this.stopListening();
   }
 
   #connections(): PeerConnection[] {

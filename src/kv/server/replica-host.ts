@@ -4,7 +4,7 @@
  */
 import { getRandomValues } from 'node:crypto';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Clock } from '../../base/clock.ts';
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeId, NodeName, NodeRef } from '../../base/operation.ts';
@@ -26,7 +26,7 @@ import type { ClientSession } from './client-session.ts';
 import type { ClusterRecord } from './cluster-file.ts';
 import { DiskProbe } from './disk-probe.ts';
 import { FaultPoints } from './fault-points.ts';
-import { FIRST_INCARNATION, type Owner, storeIncarnation } from './identity.ts';
+import { FIRST_INCARNATION, type Owner, storeIncarnation, undoFirstBoot } from './identity.ts';
 import { HostEffects } from './host-effects.ts';
 import type { HostOptions } from './host-options.ts';
 import { listConfiguredNodes } from './initial-members.ts';
@@ -43,6 +43,8 @@ import { Storage } from './storage.ts';
 
 /** Building the status takes longer than a `PING`, so a replica that holds the data checks again only after this time. */
 const LOADING_CHECK_MS = 50;
+/** The end of a client's input follows its last request within this time, if it closes only its own direction. */
+const HALF_CLOSE_MS = 50;
 /** A running peer connects within this time, in ms before scaling. */
 const PEER_WAIT_MS = 4 * LINK_TIMING.redialMs;
 
@@ -70,6 +72,7 @@ export class ReplicaHost implements Replica {
   readonly #memory: MemoryLimit;
   /** The time at which this incarnation was last seen to hold the data, or undefined if it has never served. */
   #hadDataMs: number | undefined;
+  #peerWait: NodeJS.Timeout | undefined;
   #storage!: Storage;
   #diskError: Error | undefined;
   #self: NodeRef;
@@ -164,7 +167,7 @@ export class ReplicaHost implements Replica {
   /** Stops listening, closes all connections and syncs the log. */
   async stop(): Promise<void> {
     this.#loop.stop();
-    this.#gate.discard();
+    clearTimeout(this.#peerWait);
     this.#faults?.close();
     this.#process.close();
     this.#memory.stop();
@@ -277,9 +280,12 @@ export class ReplicaHost implements Replica {
     const command: unknown = this.#protocol.admin?.(words);
     if (command === undefined) return undefined;
     const { id, reply } = this.#submit(command);
-    // A client that has closed only its own direction still reads, so its command gets the time of any other request.
-    const timeout = sleep(this.#options.opTimeoutMs, undefined, { ref: false });
-    void Promise.all([ended, timeout]).then(() => this.#cancel(id));
+    const startMs = performance.now();
+    void ended.then(() => {
+      // A client that closes its direction right after the request may still read, so it gets the usual timeout.
+      const mayRead = performance.now() - startMs < HALF_CLOSE_MS;
+      setTimeout(() => this.#cancel(id), mayRead ? this.#options.opTimeoutMs : 0).unref();
+    });
     return reply;
   }
 
@@ -321,7 +327,18 @@ export class ReplicaHost implements Replica {
     await this.#admission.store();
     if (this.#self.inc === FIRST_INCARNATION) await this.#endFirstBoot();
     await this.#links.open();
-    this.#gate.openAfter(PEER_WAIT_MS * this.#options.timeScale);
+    if (this.#gate.isClosed) await this.#awaitPeers();
+  }
+
+  /** A replica whose --peers were forgotten has no peer port, so it listens where its peers would dial by default. */
+  async #awaitPeers(): Promise<void> {
+    const { peerListen, defaultPeerListen, timeScale } = this.#options;
+    const probe = this.#admission.isAssumedAlone && peerListen === undefined && defaultPeerListen;
+    if (probe) await this.#links.listen(probe).catch(() => {});
+    this.#peerWait = setTimeout(() => {
+      if (probe) void this.#links.stopListening();
+      void this.#admission.endWait();
+    }, PEER_WAIT_MS * timeScale);
   }
 
   /** Stores this node's identity once its first record is durable (see `identity.ts`). */
@@ -395,8 +412,15 @@ export class ReplicaHost implements Replica {
   #onRejected(error: UserError): void {
     if (this.#loop.phase === 'stopped') return;
     this.#loop.stop();
+    clearTimeout(this.#peerWait);
+    const { dataDir, records, onFatal } = this.#options;
+    // An unused directory is emptied again, because it would otherwise reject the corrected flags.
+    const isUndone = this.#admission.isUnused && records === undefined;
     // The handshake that is in progress must end first, so that the peer receives this replica's introduction.
-    setImmediate(() => void this.stop().finally(() => this.#options.onFatal(error)));
+    void nextTurn()
+      .then(() => this.stop())
+      .then(() => (isUndone ? undoFirstBoot(dataDir) : undefined))
+      .finally(() => onFatal(error));
   }
 
   #onReborn(): void {

@@ -115,13 +115,11 @@ function buildOptions(
   const protocol = parseProtocol(values.get('protocol') ?? (PROTOCOL_NAMES[0] as string));
   const bugs = parseBugs(protocol, values.get('bug'));
   const peers = parsePeers(values.get('peers') ?? '', id);
-  const peerListen =
-    peers.size === 0 && !values.has('peer-listen')
-      ? undefined
-      : parseHostPort(
-          values.get('peer-listen') ?? `127.0.0.1:${BASE_PEER_PORT + id + 1}`,
-          '--peer-listen',
-        );
+  const defaultPeerListen = parseHostPort(
+    values.get('peer-listen') ?? `127.0.0.1:${BASE_PEER_PORT + id + 1}`,
+    '--peer-listen',
+  );
+  const peerListen = peers.size === 0 && !values.has('peer-listen') ? undefined : defaultPeerListen;
   const listen = values.get('listen') ?? `127.0.0.1:${BASE_CLIENT_PORT + id + 1}`;
   const secretFromStdin = isOn(values, 'secret-stdin');
   const secret = secretFromStdin ? undefined : readSecret(values.get('secret-file'), env);
@@ -134,6 +132,7 @@ function buildOptions(
     listen: listen === 'none' ? undefined : parseHostPort(listen, '--listen'),
     socket: values.get('socket'),
     peerListen,
+    defaultPeerListen,
     peers,
     acceptors: parseAcceptors(
       values.get('acceptors'),

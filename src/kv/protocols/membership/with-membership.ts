@@ -67,8 +67,9 @@ export function withMembership<M extends { readonly kind: string }>(
     },
     cancelCommand: (id) => ({ f: 'cancel', id }),
     members: { join: 'JOIN', leave: 'LEAVE', mend: 'MEND' },
-    recallMembers: ({ membership: { acceptors, chosen } }) => ({
-      initial: acceptors,
+    // A node that does not vote may have been given any acceptors, because earlier releases did not compare them.
+    recallMembers: ({ membership: { acceptor, acceptors, chosen } }) => ({
+      ...(acceptor !== null && { initial: acceptors }),
       ...(chosen.epoch > 0 && { current: listMemberIds(chosen) }),
     }),
     adminHelp: [
