@@ -130,6 +130,7 @@ function formatParams(params: Fault['params']): string {
     defaults: (x) => (x === 1 ? '(restart without the knobs)' : ''),
     watchMs: () => '',
     leaderLast: () => '(leader last)',
+    outage: () => '(long outage)',
     byType: (x) => (x === 1 ? 'by type' : ''),
     atOnce: (x) => (x === 1 ? 'immediately' : ''),
     offsetMs: (x) => `${x > 0 ? '+' : ''}${x} ms`,

@@ -151,6 +151,16 @@ export function restoresDefaults({ params }: Pick<Fault, 'params'>): boolean {
   return params['defaults'] === 1;
 }
 
+/** Returns whether the fault is the long outage of an application's dependency, which begins while the application is idle. */
+export function isLongOutage({ params }: Pick<Fault, 'params'>): boolean {
+  return params['outage'] === 1;
+}
+
+/** Returns whether the relay of a test file injects the fault. Its nodes may then be addresses, such as `localhost:5432`. */
+export function isRelayOutage({ kind, shape }: Pick<Fault, 'kind' | 'shape'>): boolean {
+  return kind === 'disconnect' && shape === 'relay';
+}
+
 /** Returns the planned start of the episodes, if there are any. */
 export function findEpisodesNs(faults: readonly Fault[]): number | undefined {
   return faults.find(({ episode }) => episode !== undefined)?.atNs;

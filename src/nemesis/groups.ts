@@ -24,6 +24,8 @@ export interface NodeGroups {
   readonly application?: readonly NodeName[];
   /** For a test file, the dependencies that keep their data across a graceful restart. */
   readonly persistent?: readonly NodeName[];
+  /** For a test file, the dependencies that were seen to be reached through the relay. One that hermes did not start has its address here. */
+  readonly relayed?: readonly string[];
   /** For a test file, whether the application was seen to take no lease that a pause could outlast. */
   readonly hasNoLeases?: boolean;
   /** This is present if the nodes are processes of this machine. They start in the order of `ports`. */
@@ -77,7 +79,7 @@ export function formatGroups(groups: NodeGroups['groups']): string {
 
 /** Returns stand-ins for the largest group, on which the schedule is drawn before `aimAtGroups`. */
 export function placeholderNodes(layout: NodeGroups): NodeName[] {
-  const sizes = aimedGroups(layout).map((group) => group.length);
+  const sizes = listAimedGroups(layout).map((group) => group.length);
   // A node that is alone in its group can still be separated from the other groups.
   const minimum = Math.min(2, layout.groups.flat().length);
   const length = sizes.length === 0 ? 0 : Math.max(minimum, ...sizes);
@@ -94,7 +96,7 @@ export function aimAtGroups(
   layout: NodeGroups,
   endpoints: readonly NodeName[],
 ): Fault[] {
-  const groups = aimedGroups(layout);
+  const groups = listAimedGroups(layout);
   const counts = new Map(groups.map((group) => [group, 0]));
   const rank = (group: NodeName[]): number =>
     (counts.get(group) ?? 0) / group.length -
@@ -127,12 +129,12 @@ export function listUnfaulted(
       return nodes.length > 0 ? nodes : links.map(([from]) => from);
     }),
   );
-  return aimedGroups(layout)
+  return listAimedGroups(layout)
     .filter((group) => !group.some((node) => faulted.has(node)))
     .flat();
 }
 
-function aimedGroups({ groups, aimed }: NodeGroups): NodeName[][] {
+export function listAimedGroups({ groups, aimed }: NodeGroups): NodeName[][] {
   return groups
     .map((group) => group.filter((node) => aimed.includes(node)))
     .filter((group) => group.length > 0);

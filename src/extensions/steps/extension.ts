@@ -6,8 +6,11 @@ import { given } from '../../base/given.ts';
 import { withSteps as addTraces } from '../../checkers/steps/check-steps.ts';
 import { findCoverage } from '../../checkers/steps/step-events.ts';
 import { writeAtomically } from '../../history/write-atomically.ts';
+import { isRelayOutage } from '../../nemesis/fault.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
+import type { Results } from '../../runner/run/results.ts';
 import type { Attachment, Extension } from '../../runner/setup/extension.ts';
+import { listMissingOutages } from '../test-file/application-faults.ts';
 import type { TestExtension } from '../test-file/extension.ts';
 import type { TestRun } from '../test-file/test-run.ts';
 import { hasOwnChecks } from '../test-file/test-workload.ts';
@@ -50,8 +53,10 @@ export function withSteps(base: TestExtension): Extension {
       const comparison = selectComparison(plan, base.test);
       const hasSchedules = plan.steps !== undefined || comparison !== undefined;
       // The shrinker replaces the load with fixed operations.
-      if (!hasSchedules || plan.operations !== undefined) return test;
+      const runsSchedules = hasSchedules && plan.operations === undefined;
+      if (!runsSchedules && !plan.faults.some(isRelayOutage)) return test;
       const relay = await attachRelay(attachment, test);
+      if (!runsSchedules) return [relay ?? [], test].flat();
       const { StepsRun } = await import('./steps-run.ts');
       const steps = new StepsRun({ plan, test, relay, comparison, clock: REAL_CLOCK });
       return [relay ?? [], steps, test].flat();
@@ -71,7 +76,7 @@ export function withSteps(base: TestExtension): Extension {
         ...(await base.addResults?.(run, finished)),
         ...given({
           steps: findCoverage(history),
-          untested: results.untested && listUntested(plan, base.test, results.untested),
+          untested: results.untested && listUntested(plan, base.test, results),
         }),
       };
     },
@@ -79,15 +84,13 @@ export function withSteps(base: TestExtension): Extension {
 }
 
 /** A test that says `atomic: false` has declined the comparison, and so needs no reminder. */
-function listUntested(
-  { steps, comparison }: Plan,
-  test: Test,
-  faults: readonly string[],
-): string[] {
+function listUntested(plan: Plan, test: Test, { untested = [], faults }: Results): string[] {
+  const { steps, comparison } = plan;
+  const outages = listMissingOutages(plan, faults).map((name) => `a long outage of ${name}`);
   const needs = test.observe === undefined ? '"observe" and "atomic: true"' : '"atomic: true"';
   const isOmitted = comparison === undefined && test.atomic === undefined;
   return [
-    ...(steps?.isAlone === true ? ['any timed fault'] : faults),
+    ...(steps?.isAlone === true ? ['any timed fault'] : [...untested, ...outages]),
     ...(isOmitted ? [`the comparison with serial runs (needs ${needs})`] : []),
   ];
 }

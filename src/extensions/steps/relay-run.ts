@@ -6,12 +6,13 @@ import type { PreparedCluster } from '../../cluster/runtime.ts';
 import type { Target } from '../../cluster/target.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
-import type { RunControls, RunExtension } from '../../runner/run/run-extension.ts';
+import type { Injector, Roles, RunControls, RunExtension } from '../../runner/run/run-extension.ts';
 import type { TestRun } from '../test-file/test-run.ts';
 import type { DirectContext } from './schedules/direct-attempt.ts';
 import type { Permission } from './schedules/catalog.ts';
 import { oweRelay } from './relay/bypass.ts';
 import { Link, type Route } from './relay/link.ts';
+import { RelayOutages } from './relay/outages.ts';
 import type { Relay, RelayFactory, RelayOptions } from './relay/relay.ts';
 import { Services } from './services.ts';
 import { Tracer } from './tracer.ts';
@@ -34,6 +35,7 @@ export class RelayRun implements RunExtension {
   readonly #plan: Plan;
   readonly #test: TestRun;
   readonly #relay: Relay;
+  readonly #outages: RelayOutages;
   /** The dependencies that a service has connected to. */
   readonly #connected = new Set<string>();
   #run: RunControls | undefined;
@@ -53,11 +55,13 @@ export class RelayRun implements RunExtension {
       prefix: name,
       clock: REAL_CLOCK,
       isWorker: this.#isWorker,
+      listObserved: () => test.observedKeys,
       isUndisturbed: (service) =>
         this.#run !== undefined &&
         !disturbances.isTarget(service) &&
         !disturbances.explain(service),
     });
+    this.#outages = new RelayOutages(this.tracer.links);
     this.services = new Services(test, this.tracer, plan, REAL_CLOCK);
     const options: RelayOptions = {
       services: steps.services.race,
@@ -96,6 +100,15 @@ export class RelayRun implements RunExtension {
   async reviewStart(hasFailed: boolean): Promise<void> {
     await this.#relay.reviewStart?.(hasFailed || this.#test.hasFailedStart);
     this.obstacle &&= this.#relay.obstacle ?? this.obstacle;
+  }
+
+  reviseRoles(roles: Roles): { roles: Roles } {
+    const relayed = [...this.#connected].filter((name) => !roles.application?.includes(name));
+    return { roles: { ...roles, relayed: relayed.toSorted() } };
+  }
+
+  wrapInjector(injector: Injector): Injector {
+    return this.#outages.wrap(injector);
   }
 
   start(run: RunControls): void {
@@ -165,6 +178,7 @@ export class RelayRun implements RunExtension {
     this.tracer.links.add(link);
     if (findOwner === undefined) identify();
     else this.tracer.owners.add(link, identify);
+    this.#outages.resetIfUnreachable(link);
   }
 
   /** Behind a proxy, the clients address none of the application's services, which then cannot be distinguished. */

@@ -20,7 +20,9 @@ export class Simulation implements Clock {
     clock: this,
     isWorker: (service) => service === 'worker',
     isUndisturbed: () => !this.#isDisturbed,
+    listObserved: () => this.observedKeys,
   });
+  observedKeys: number[] = [];
   /** The services that have been killed, and the faults whose recovery has been checked. */
   readonly kills: string[] = [];
   readonly recoveries: string[] = [];

@@ -29,7 +29,7 @@ export function nameGroup(service: string): string {
   return service.includes(':') ? service : nameStem(service);
 }
 
-type StepsOfPlan = Pick<Plan, 'steps' | 'services'>;
+type StepsOfPlan = Pick<Plan, 'steps' | 'services' | 'operations'>;
 
 /** `connected` lists the dependencies that the application has connected to, some of which hermes did not start. */
 export function listOwedServices(
@@ -41,9 +41,9 @@ export function listOwedServices(
 }
 
 export function listStepObligations(plan: StepsOfPlan, connected: readonly string[]): Obligation[] {
-  const { steps, services } = plan;
+  const { steps, services, operations } = plan;
   // Neither the random runs of a hunt nor a replay is meant to cover the steps.
-  if (steps === undefined || steps.budgetMs === 0 || steps.schedule !== undefined) return [];
+  if (steps === undefined || steps.budgetMs === 0 || steps.schedule || operations) return [];
   const groups = new Set(listOwedServices(plan, connected).map(nameGroup));
   const remedy = services?.processes
     ? 'hermes relays only the connections without TLS whose addresses "env" names; list a service that no action uses in "spare"'

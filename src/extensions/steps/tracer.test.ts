@@ -16,6 +16,7 @@ function describeStep(text: string, shape = ''): StepText {
     clock: REAL_CLOCK,
     isUndisturbed: () => true,
     isWorker: () => false,
+    listObserved: () => [],
   });
   const link = { route: { from: 'api', to: 'db' } };
   const step = { link, request: { text, shape }, replies: [{ text }], unanswered: 0 };

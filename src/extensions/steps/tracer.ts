@@ -25,6 +25,8 @@ export interface TracerOptions {
   /** Returns whether a service runs as usual, as opposed to starting or reacting to a fault. */
   isUndisturbed(service: string): boolean;
   isWorker(service: string): boolean;
+  /** Returns the keys of the observations in flight. */
+  listObserved(): readonly number[];
 }
 
 const MAX_SCANNED_BYTES = 65_536;
@@ -184,13 +186,19 @@ export class Tracer implements LinkListener {
     const { clock, isUndisturbed } = this.#options;
     const message = { step, side, content, keys, timeMs: clock.nowMs(), ...this.#classify(step) };
     this.#followKeys(message);
-    this.shapes.take(message, isUndisturbed(link.route.from));
+    this.shapes.take(message, isUndisturbed(link.route.from), this.#mayBelongToObservation(step));
     if (this.#claimant?.(message) === true) return void this.#recorded.add(step);
     const recent = this.listRecent(link.route.from);
     if (beginsStep(message)) recent.push({ step, timeNs: this.nowNs() });
     if (recent.length > MAX_RECENT_STEPS) recent.shift();
     if (this.#recorded.has(step)) return;
     for (const key of this.listKeys(step)) this.#record(step, key);
+  }
+
+  /** A step that names no key of the history may belong to any observation. */
+  #mayBelongToObservation(step: Step): boolean {
+    const keys = this.listKeys(step);
+    return this.#options.listObserved().some((key) => keys.length === 0 || keys.includes(key));
   }
 
   #followKeys({ step, keys }: Message): void {

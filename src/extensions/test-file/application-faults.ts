@@ -2,11 +2,14 @@
  * The default faults for an application and its dependencies. They assume nothing about when a dependency syncs its
  * data, so only the application's own services are killed.
  */
+import { joinList } from '../../base/format.ts';
 import type { NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import { cut } from '../../nemesis/draw.ts';
-import type { Fault } from '../../nemesis/fault.ts';
-import type { NodeGroups } from '../../nemesis/groups.ts';
+import { type Fault, isLongOutage } from '../../nemesis/fault.ts';
+import { listAimedGroups, listNodes, type NodeGroups } from '../../nemesis/groups.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
+import type { FaultResult } from '../../runner/run/results.ts';
 
 /** A fault without its place in the schedule. `gapMs` is the time that the system gets to recover from it. */
 export type Step = Omit<Fault, 'id' | 'atNs'> & { readonly gapMs?: number };
@@ -19,6 +22,8 @@ interface ApplicationOptions {
   readonly failoverMs: number | undefined;
   /** Whether the stalls and the repeated pauses are omitted. */
   readonly isBrief: boolean;
+  /** The long outages are omitted if they would last longer than this. */
+  readonly maxOutageMs: number;
 }
 
 /** A stall of this length lines up the requests that arrive during it, but expires nothing. */
@@ -26,6 +31,9 @@ const STALL_MS = 300;
 const PAUSE_MS = 3000;
 const LONG_PAUSE_MS = 10_000;
 const DOWN_MS = 500;
+/** This outlasts the default timeouts and retries of most clients. */
+export const OUTAGE_MS = 10_000;
+export const OUTAGE_PARAMS = { outage: 1 };
 /** Only a pause that catches an instance inside its critical section exposes anything, so pauses are repeated. */
 const PAUSE_ROUNDS = 6;
 const MAX_ISOLATED = 3;
@@ -35,13 +43,11 @@ const CATCH_UP_MS = 3000;
 /** The faults that are most likely to expose a bug come first. */
 export function listApplicationSteps(
   layout: NodeGroups,
-  { nodes, failoverMs = 0, isBrief }: ApplicationOptions,
+  { nodes, failoverMs = 0, isBrief, maxOutageMs }: ApplicationOptions,
   random: Random,
 ): Step[] {
-  const { application = [], aimed, data = [], persistent = [] } = layout;
-  const groups = layout.groups
-    .map((group) => group.filter((node) => aimed.includes(node)))
-    .filter(({ length }) => length > 0);
+  const { application = [], data = [], persistent = [] } = layout;
+  const groups = listAimedGroups(layout);
   const isOwn = (group: Group): boolean => group.some((node) => application.includes(node));
   const own = groups.filter(isOwn).map((group) => random.shuffle(group));
   const dependencies = groups.filter((group) => !isOwn(group));
@@ -69,6 +75,7 @@ export function listApplicationSteps(
   };
   const toIsolate = (group: Group): Group =>
     group.some((node) => data.includes(node)) ? group.slice(0, MAX_ISOLATED) : [random.pick(group)];
+  const outageMs = Math.max(OUTAGE_MS, 2 * failoverMs);
   return [
     ...(isBrief ? kills : opening),
     ...dependencies
@@ -79,8 +86,47 @@ export function listApplicationSteps(
       .filter((node) => persistent.includes(node))
       .map((node) => createStep('restart', node, DOWN_MS)),
     ...dependencies.map((group) => pause(random.pick(group), pauseMs)),
+    ...(outageMs <= maxOutageMs ? listOutages(layout, outageMs) : []),
     ...inTurn(own, 1).map((node) => pause(node, Math.max(LONG_PAUSE_MS, 2 * pauseMs))),
   ];
+}
+
+/** Names the dependencies whose long outage was not planned, had no effect or was cut short. */
+export function listMissingOutages(
+  { services, faults }: Pick<Plan, 'services' | 'faults'>,
+  results: readonly FaultResult[],
+): string[] {
+  const planned = faults.filter(isLongOutage).map(({ id }) => id);
+  const tested = results
+    .filter(({ id, bitten, endedBy }) => planned.includes(id) && bitten && endedBy === 'duration')
+    .flatMap(({ nodes }) => nodes);
+  return (services === undefined ? [] : listDependencies(services))
+    .filter((group) => !group.some((node) => tested.includes(node)))
+    .map((group) => joinList(group));
+}
+
+/** Returns the aimed members of each dependency, including those that hermes did not start unless `--aim` selects others. */
+function listDependencies(layout: NodeGroups): Group[] {
+  const { groups, aimed, application = [], relayed = [] } = layout;
+  if (application.length === 0) return [];
+  const started = listAimedGroups(layout).filter(
+    (group) => !group.some((node) => application.includes(node)),
+  );
+  const external = relayed.filter((name) => !listNodes(layout).includes(name));
+  const isAimedAtAll = aimed.length === groups.flat().length;
+  return [...started, ...(isAimedAtAll ? external.map((address) => [address]) : [])];
+}
+
+/** Restarting all members of a replicated dependency could lose data, and restarting one only causes a failover. */
+function listOutages(layout: NodeGroups, ms: number): Step[] {
+  const { persistent = [], relayed = [] } = layout;
+  return listDependencies(layout).flatMap((group) => {
+    const node = group[0] as NodeName;
+    const restart = { ...createStep('restart', node, ms), params: OUTAGE_PARAMS };
+    if (group.length === 1 && persistent.includes(node)) return restart;
+    if (!group.some((member) => relayed.includes(member))) return [];
+    return { ...restart, kind: 'disconnect', shape: 'relay', nodes: group };
+  });
 }
 
 function pause(node: NodeName, ms: number): Step {

@@ -3,7 +3,7 @@ import type { Fault } from '../../nemesis/fault.ts';
 import { describeDisturbance, Disturbances, EXIT_GRACE_MS } from './disturbances.ts';
 
 const APPLICATION = ['api', 'billing', 'worker'];
-const KILL = { kind: 'kill', shape: 'one', nodes: ['db'], links: [] } as const;
+const KILL = { kind: 'kill', shape: 'one', nodes: ['db'], links: [], params: {} } as const;
 
 test.each<[Partial<Fault>, string[]]>([
   [{ nodes: ['db'] }, APPLICATION],

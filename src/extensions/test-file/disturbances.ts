@@ -6,7 +6,7 @@ import {
   type ExitEvent,
   assessExit,
 } from '../../cluster/exits/assess-exit.ts';
-import type { Fault, FaultKind } from '../../nemesis/fault.ts';
+import { type Fault, type FaultKind, isLongOutage } from '../../nemesis/fault.ts';
 
 export interface Disturbance {
   /** A noun phrase, such as `the restart of redis`. */
@@ -23,14 +23,11 @@ export const EXIT_GRACE_MS = 2000;
 const NETWORK_KINDS: readonly FaultKind[] = ['disconnect', 'loss', 'link', 'messages'];
 const DELAYING_KINDS: readonly FaultKind[] = ['pause', 'throttle', 'partition', 'loss', 'link'];
 
-export function describeDisturbance({
-  kind,
-  shape,
-  nodes,
-  links,
-}: Pick<Fault, 'kind' | 'shape' | 'nodes' | 'links'>): Disturbance {
+export function describeDisturbance(fault: Omit<Fault, 'id' | 'atNs' | 'forNs'>): Disturbance {
+  const { kind, shape, nodes, links } = fault;
   const targets = [nodes].flat();
-  const name = kind === 'custom' ? `fault "${shape}"` : kind;
+  const builtIn = isLongOutage(fault) ? 'long outage' : kind;
+  const name = kind === 'custom' ? `fault "${shape}"` : builtIn;
   const text = `the ${name}${kind === 'custom' || targets.length === 0 ? '' : ` of ${targets.join(', ')}`}`;
   // A service must survive the loss of a client.
   const isNetwork = NETWORK_KINDS.includes(kind) && shape !== 'clients';

@@ -1,5 +1,5 @@
 /** Plans what is particular to a test file: its load and its faults. */
-import type { Fault } from '../../nemesis/fault.ts';
+import { type Fault, isRelayOutage } from '../../nemesis/fault.ts';
 import { KINDS } from '../../nemesis/kinds.ts';
 import { splitNemesis } from '../../nemesis/nemesis.ts';
 import type { DrawnFaults, FaultPlanning, PlanHooks } from '../../runner/plan/plan-context.ts';
@@ -59,7 +59,7 @@ function amendPlan(test: Test, { outlastMs, ...plan }: Plan): Plan {
 
 /** The changes are part of the plan, so that the plans of earlier versions replay as they did. */
 function amendFault(fault: Fault): Fault {
-  if (fault.kind === 'disconnect' && fault.shape !== 'clients')
+  if (fault.kind === 'disconnect' && fault.shape !== 'clients' && !isRelayOutage(fault))
     return { ...fault, params: { ...fault.params, withClients: 1 } };
   return restartsNodes(fault) ? { ...fault, awaitsServices: true } : fault;
 }

@@ -53,11 +53,13 @@ export class RecoveryCheck {
   readonly #observers: Pick<TestMonitor, 'pause'>;
   /** The functions that resume what the current wait has paused. */
   readonly #resumers: (() => void)[] = [];
-  readonly #limitMs: number;
+  readonly #usualLimitMs: number;
   readonly #load: RecoveryLoad;
   readonly #awaitsFirstCalls: boolean;
   /** For each instance that has had a call, the function that resumes the faults, until one of its calls has completed. */
   readonly #firstCalls = new Map<unknown, (() => void) | undefined>();
+  /** The time that the system has to recover from the latest fault. */
+  #limitMs: number;
   #wasDisturbed = false;
   #isConfirmed = true;
   /** The fault that the system is recovering from, if it had recovered from all earlier ones. */
@@ -83,7 +85,7 @@ export class RecoveryCheck {
     this.#observers = observers;
     this.#load = new RecoveryLoad(run.plan.operations?.length ?? run.plan.ops);
     // A short `settle` describes the system's background work, and need not allow for a restart.
-    this.#limitMs = Math.max(settleMs, run.plan.final.timeoutMs);
+    this.#usualLimitMs = this.#limitMs = Math.max(settleMs, run.plan.final.timeoutMs);
     // A schedule that does not wait for recoveries times its faults itself, and a wait would end their overlaps.
     this.#awaitsFirstCalls =
       run.plan.clients.preflight !== true &&
@@ -128,8 +130,9 @@ export class RecoveryCheck {
   }
 
   /** Waits for the recovery from a fault that has been healed. If there is none, this stops the run and returns false. */
-  async confirm(fault: string): Promise<boolean> {
+  async confirm(fault: string, extraMs = 0): Promise<boolean> {
     this.disturb();
+    this.#limitMs = this.#usualLimitMs + extraMs;
     this.#fault = fault;
     if (this.#isStopped) return true;
     this.#resumers.push(this.#observers.pause());

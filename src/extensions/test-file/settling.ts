@@ -11,6 +11,8 @@ export interface Round {
   readonly changedMs: number;
   /** Whether an `eventually` assertion does not hold yet. */
   readonly isPending: boolean;
+  /** How much longer than the settling time such an assertion may take, because an outage has just ended. */
+  readonly extraMs?: number;
 }
 
 const DEFAULT_SETTLE_MS = 60_000;
@@ -24,12 +26,12 @@ export function getSettleMs({ settle }: Pick<Test, 'settle'>): number {
 
 /** Returns the outcome, or undefined if another round is needed. `declaredMs` is the test's `settle`. */
 export function decideSettlement(
-  { waitedMs, changedMs, isPending }: Round,
+  { waitedMs, changedMs, isPending, extraMs = 0 }: Round,
   declaredMs: number | undefined,
 ): Settlement['outcome'] | undefined {
   const settleMs = declaredMs ?? DEFAULT_SETTLE_MS;
   // A duplicate can be late too, so a declared time is waited out even if everything already holds.
-  if (waitedMs < (isPending ? settleMs : (declaredMs ?? 0))) return undefined;
+  if (waitedMs < (isPending ? settleMs + extraMs : (declaredMs ?? 0))) return undefined;
   // An accusation needs a longer silence than a pass, because a slow system may only be between two steps.
   const quietMs = isPending ? settleMs / 3 : Math.min(QUIET_MS, settleMs / 3);
   if (waitedMs - changedMs >= quietMs) return 'settled';

@@ -3,12 +3,19 @@ import type { NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
 import { cut } from '../../nemesis/draw.ts';
-import { type Fault, type FaultKind, numberFaults, type Schedule } from '../../nemesis/fault.ts';
+import {
+  type Fault,
+  type FaultKind,
+  isLongOutage,
+  isRelayOutage,
+  numberFaults,
+  type Schedule,
+} from '../../nemesis/fault.ts';
 import { listNodes, type NodeGroups } from '../../nemesis/groups.ts';
 import { requireName } from '../../runner/setup/module-members.ts';
 import { matchNodes } from '../../cluster/roles/scope.ts';
 import type { Capabilities } from '../../cluster/system.ts';
-import { listApplicationSteps, type Step } from './application-faults.ts';
+import { listApplicationSteps, OUTAGE_MS, OUTAGE_PARAMS, type Step } from './application-faults.ts';
 import { requireDuration } from './define-test.ts';
 import { hasOwnChecks } from './test-workload.ts';
 import type { BuiltInFault, Test } from './test.ts';
@@ -65,9 +72,14 @@ export function planTestFaults(
   const needsPauses = (options.hasCheckers || hasOwnChecks(test)) && services.hasNoLeases !== true;
   // Fewer faults would not shorten a run whose length is given.
   const settings = { ...options, isBrief: !needsPauses && durationMs === undefined };
-  const listAll = (turn: number): Step[] =>
-    listApplicationSteps(services, settings, options.random.split(`turn ${turn}`));
-  const isSupported = ({ kind }: Step): boolean => capabilities[kind] === true;
+  const listAll = (turn: number): Step[] => {
+    // Each dependency gets one outage, which must leave half of a limited run to the other faults.
+    const maxOutageMs = turn === 0 ? (durationMs ?? Infinity) / 2 : 0;
+    const random = options.random.split(`turn ${turn}`);
+    return listApplicationSteps(services, { ...settings, maxOutageMs }, random);
+  };
+  const isSupported = (step: Step): boolean =>
+    capabilities[step.kind] === true || isRelayOutage(step);
   const unsupported = new Set(listAll(0).flatMap((step) => (isSupported(step) ? [] : step.kind)));
   const all = repeat((turn) => listAll(turn).filter(isSupported), durationMs ?? 0, options);
   // A short run would never reach the later faults, so each seed gets another selection.
@@ -75,7 +87,7 @@ export function planTestFaults(
   const steps = isCut ? options.random.split('selection').shuffle(all) : all;
   return {
     faults: toSequence(steps, options),
-    owed: oweDefaults(listAll(0).filter(isSupported)),
+    owed: oweDefaults(listAll(0).filter((step) => isSupported(step) && !isLongOutage(step))),
     skipped: Array.from(unsupported, (kind) => ({ kind, reason: String(capabilities[kind]) })),
   };
 }
@@ -162,9 +174,19 @@ function toSteps(
   }
   const { duration = `${DEFAULT_FAULT_MS}ms` } = entry;
   const forNs = Math.round(requireDuration(duration, 'duration') * 1e6);
-  if (!('start' in entry)) return [{ ...aim(entry, turn, random, options), forNs }];
+  if (!('start' in entry)) {
+    const step = { ...aim(entry, turn, random, options), forNs };
+    // The repetitions begin under load.
+    const isOutage = turn === 0 && isLongRestart(step, options);
+    return [isOutage ? { ...step, params: OUTAGE_PARAMS } : step];
+  }
   const params = { seed: source.next() };
   return [{ kind: 'custom', shape: entry.name, nodes: [], links: [], params, forNs }];
+}
+
+function isLongRestart({ kind, nodes, forNs }: Step, { services }: TestFaultOptions): boolean {
+  const isDependency = services?.application?.includes(nodes[0] as NodeName) === false;
+  return kind === 'restart' && isDependency && forNs >= OUTAGE_MS * 1e6;
 }
 
 /** The services that match take turns, in an order that the seed chooses. */

@@ -36,6 +36,13 @@ export class TestMonitor {
     clients.onFailedAssert = (failure, key) => this.#recordAssert(failure, key);
   }
 
+  /** If the keys depend on each other, an observation before the end could affect the verdict. */
+  get seesBackgroundWork(): boolean {
+    const { observe, eventually = {} } = this.#clients.test;
+    const isObservable = observe !== undefined && this.#run.plan.clients.preflight === true;
+    return isObservable && Object.keys(eventually).length > 0;
+  }
+
   take(event: HistoryEvent, invocation: HistoryEvent = event): void {
     if (event === invocation) this.#invocations.set(event.key as number, event);
     // The comparison with serial runs observes its own keys.
@@ -67,6 +74,16 @@ export class TestMonitor {
   /** Observes a key now. Resolves with false if that has to be repeated. */
   async inspect(key: number): Promise<boolean> {
     return (await this.#observer?.inspect(key)) ?? true;
+  }
+
+  /** Gives the observations and the `eventually` assertions more time, if they need it now. */
+  extendDeadline(extraMs: number): void {
+    this.#observer?.extendDeadline(extraMs);
+  }
+
+  /** Waits for the background work while the load is paused. Resolves with whether it has exceeded the settling time. */
+  async awaitKeys(isCancelled: () => boolean): Promise<boolean> {
+    return this.seesBackgroundWork && (await this.#observer?.awaitKeys(isCancelled)) === true;
   }
 
   close(): void {

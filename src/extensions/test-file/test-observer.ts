@@ -48,12 +48,15 @@ export class TestObserver {
   readonly #clients: TestClients;
   readonly #evaluator: Evaluator;
   readonly #queue: ObservationQueue;
+  readonly #declaredMs: number | undefined;
   readonly #keys = new Map<number, KeyState>();
   /** The keys that will be observed again before the faults end, except those being observed. */
   readonly #scheduled = new Set<KeyState>();
   #phase: 'running' | 'settling' | 'done' = 'running';
   #isSuspended = false;
   #quietSinceNs: number | undefined;
+  /** The time before this one counts against no deadline. */
+  #extendedNs = 0;
   #observations = 0;
   #isViolated = false;
   #lastChange: { readonly timeNs: number; readonly key: number } | undefined;
@@ -65,6 +68,8 @@ export class TestObserver {
     this.#clients = clients;
     this.#evaluator = new Evaluator(clients.test);
     this.#queue = new ObservationQueue(system);
+    const { settle } = clients.test;
+    this.#declaredMs = settle === undefined ? undefined : requireDuration(settle, 'settle');
     this.#tick();
   }
 
@@ -110,6 +115,23 @@ export class TestObserver {
     return Promise.race([this.#observe(state, true), late]);
   }
 
+  extendDeadline(extraMs: number): void {
+    this.#extendedNs = this.#run.nowNs() + extraMs * MS;
+  }
+
+  /** Observes the keys until their `eventually` assertions hold. Resolves with whether the settling time has passed first. */
+  async awaitKeys(isCancelled: () => boolean): Promise<boolean> {
+    const fromNs = this.#run.nowNs();
+    for (let gapNs = TICK_NS; !isCancelled(); gapNs = Math.min(1.25 * gapNs, MAX_ROUND_GAP_NS)) {
+      const waitedMs = (this.#run.nowNs() - fromNs) / MS;
+      await Promise.all(this.#listUnsettled().map(({ key }) => this.inspect(key)));
+      if (this.#listUnsettled().length === 0 || isCancelled()) break;
+      if (this.#decide(fromNs, waitedMs, true) !== undefined) return true;
+      await this.#sleep(gapNs);
+    }
+    return false;
+  }
+
   conclude(done: () => void): void {
     this.#phase = 'settling';
     this.#queue.clear();
@@ -147,6 +169,14 @@ export class TestObserver {
     this.#scheduled.add(state);
     state.dueNs = this.#run.nowNs() + (isObserved ? state.intervalNs : RETRY_NS);
     if (isObserved) state.intervalNs *= 2;
+  }
+
+  #listUnsettled(): KeyState[] {
+    return [...this.#keys.values()].filter(
+      (state) =>
+        this.#isAtRest(state) &&
+        (state.latest?.calls !== state.calls.size || state.latest.isPending),
+    );
   }
 
   #isAtRest({ key, inFlight }: KeyState): boolean {
@@ -219,8 +249,7 @@ export class TestObserver {
   }
 
   async #settle(): Promise<Settlement> {
-    const { settle, observe } = this.#clients.test;
-    const declaredMs = settle === undefined ? undefined : requireDuration(settle, 'settle');
+    const { observe } = this.#clients.test;
     const isOnlyCompared =
       this.#run.plan.comparison !== undefined && !hasOwnAssertions(this.#clients.test);
     const needsSettling = observe !== undefined && !isOnlyCompared;
@@ -229,18 +258,20 @@ export class TestObserver {
     for (let gapNs = RETRY_NS; ; gapNs = Math.min(1.25 * gapNs, MAX_ROUND_GAP_NS)) {
       const waitedMs = Math.round((this.#run.nowNs() - fromNs) / MS);
       const missed = await this.#observeAll(states);
-      const round = {
-        waitedMs,
-        changedMs: ((this.#lastChange?.timeNs ?? fromNs) - fromNs) / MS,
-        isPending: states.some(({ latest }) => latest?.isPending),
-      };
+      const isPending = states.some(({ latest }) => latest?.isPending);
       const isEndingEarly = this.#isViolated || this.#run.isEndingEarly() || missed.length > 0;
-      const waited = isEndingEarly ? 'hurried' : decideSettlement(round, declaredMs);
+      const waited = isEndingEarly ? 'hurried' : this.#decide(fromNs, waitedMs, isPending);
       const outcome = needsSettling ? waited : 'settled';
       if (outcome !== undefined) return this.#describe(outcome, waitedMs, missed);
-      const leftNs = fromNs + (declaredMs ?? 0) * MS - this.#run.nowNs();
+      const leftNs = fromNs + (this.#declaredMs ?? 0) * MS - this.#run.nowNs();
       await this.#sleep(leftNs > 0 ? Math.min(gapNs, leftNs + MS) : gapNs);
     }
+  }
+
+  #decide(fromNs: number, waitedMs: number, isPending: boolean): Settlement['outcome'] | undefined {
+    const changedMs = Math.max(0, (this.#lastChange?.timeNs ?? 0) - fromNs) / MS;
+    const extraMs = Math.max(0, this.#extendedNs - fromNs) / MS;
+    return decideSettlement({ waitedMs, changedMs, isPending, extraMs }, this.#declaredMs);
   }
 
   #describe(outcome: Settlement['outcome'], waitedMs: number, keys: number[]): Settlement {
@@ -258,6 +289,7 @@ export class TestObserver {
   async #observeAll(states: readonly KeyState[]): Promise<number[]> {
     const left = new Set(states);
     let progressNs = this.#run.nowNs();
+    const extraMs = Math.max(0, this.#extendedNs - progressNs) / MS;
     const finished = Promise.withResolvers<void>();
     let isOver = false;
     const persist = async (state: KeyState): Promise<void> => {
@@ -272,7 +304,7 @@ export class TestObserver {
       const { clients, final } = this.#run.plan;
       const patienceMs = Math.max(
         clients.timeoutMs,
-        this.#run.isEndingEarly() ? 0 : final.timeoutMs,
+        this.#run.isEndingEarly() ? 0 : final.timeoutMs + extraMs,
       );
       if (this.#run.nowNs() - progressNs > patienceMs * MS) finished.resolve();
       else if (!isOver) this.#after(RETRY_NS, watch);

@@ -6,7 +6,7 @@ import { describeException, toUserError } from '../../base/modules/user-exceptio
 import type { NodeName } from '../../base/operation.ts';
 import { redact } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { Fault } from '../../nemesis/fault.ts';
+import { type Fault, type FaultReport, isLongOutage } from '../../nemesis/fault.ts';
 import { matchNodes } from '../../cluster/roles/scope.ts';
 import type { NodeInfo } from '../../cluster/target/node-info.ts';
 import type { System, SystemEvent } from '../../cluster/system.ts';
@@ -44,6 +44,7 @@ import type { Evidence, Obligation } from '../../runner/obligations/obligation.t
 import { logTails } from '../../runner/run/run-logs.ts';
 import { describeDisturbance, Disturbances } from './disturbances.ts';
 import { LateUpdates } from './late-updates.ts';
+import { OutageCheck } from './outage-check.ts';
 import { withWriters } from './persistence.ts';
 import { ALL_INSTANCES, EARLIER_RECOVERY, RECOVERY, RecoveryCheck } from './recovery.ts';
 import { RecoveryProbe } from './recovery-probe.ts';
@@ -101,6 +102,7 @@ export class TestRun implements RunExtension {
   #faults: CustomFaults | undefined;
   #run: RunControls | undefined;
   #monitor: TestMonitor | undefined;
+  #outages: OutageCheck | undefined;
   #probe!: RecoveryProbe;
   #failedPreflight: FailedPreflight | undefined;
   /** The exits during the preflight, which the run has not seen. */
@@ -129,6 +131,10 @@ export class TestRun implements RunExtension {
   /** They exist once the system has started. */
   get clients(): TestClients {
     return this.#clients as TestClients;
+  }
+
+  get observedKeys(): readonly number[] {
+    return this.#clients?.observedKeys ?? [];
   }
 
   /** It exists once the run has started, unless the preflight has failed. */
@@ -217,15 +223,20 @@ export class TestRun implements RunExtension {
     this.services = this.#monitorServices(
       this.#faults.wrap(withClientFaults(injector, clients.network)),
     );
+    const inject: Injector['inject'] = (fault, done) => {
+      active.set(fault.id, fault);
+      this.recovery?.disturb();
+      monitored.inject(fault, (report) => {
+        if (report.error === undefined) this.#lateUpdates.begin(fault.id, this.#run?.nowNs() ?? 0);
+        done(report);
+      });
+    };
     return {
       inject: (fault, done) => {
-        active.set(fault.id, fault);
-        this.recovery?.disturb();
-        monitored.inject(fault, (report) => {
-          if (report.error === undefined)
-            this.#lateUpdates.begin(fault.id, this.#run?.nowNs() ?? 0);
-          done(report);
-        });
+        if (this.#outages === undefined || !isLongOutage(fault)) return inject(fault, done);
+        void this.#outages
+          .whileIdle(() => new Promise<FaultReport>((resolve) => inject(fault, resolve)))
+          .then(done);
       },
       undo: (id, done) => {
         const fault = active.get(id) as Fault;
@@ -253,6 +264,8 @@ export class TestRun implements RunExtension {
     const settleMs = getSettleMs(this.#options.test);
     this.#monitor = new TestMonitor(run, this.#system, this.clients);
     this.recovery = new RecoveryCheck(run, this.#probe, this.services, this.#monitor, settleMs);
+    const { recovery, disturbances } = this;
+    this.#outages = new OutageCheck({ run, monitor: this.#monitor, recovery, disturbances });
     this.services.start();
   }
 
@@ -263,11 +276,13 @@ export class TestRun implements RunExtension {
   onOperation(event: HistoryEvent, invocation?: HistoryEvent): void {
     this.#monitor?.take(event, invocation);
     this.recovery?.take(event, invocation);
+    this.#outages?.take(event);
     if (invocation !== undefined) this.#lateUpdates.take(event, invocation);
   }
 
   stopLoad(): void {
     this.recovery?.stop();
+    this.#outages?.stop();
   }
 
   get observe(): RunExtension['observe'] {
@@ -295,6 +310,7 @@ export class TestRun implements RunExtension {
     this.#isFinished = true;
     this.#monitor?.close();
     this.recovery?.close();
+    this.#outages?.stop();
     if (this.#run !== undefined) this.services.close();
   }
 
@@ -349,7 +365,10 @@ export class TestRun implements RunExtension {
   /** Postpones the other faults until the system has recovered from this one. */
   #awaitRecovery(fault: Fault): void {
     const resume = this.#run?.suspendFaults();
-    void this.recovery?.confirm(describeDisturbance(fault).text).then(resume);
+    const confirmed = isLongOutage(fault)
+      ? this.#outages?.confirm(fault)
+      : this.recovery?.confirm(describeDisturbance(fault).text);
+    void confirmed?.then(resume);
   }
 
   #useClients(nodes: readonly NodeInfo[]): TestClients {

@@ -53,6 +53,8 @@ export function nameRoute({ from, to }: Route): string {
 export class ShapeCensus {
   /** The points of all commits so far, including those that do not count for the traps. */
   readonly commitPoints = new Set<string>();
+  /** The points of the commits of calls and jobs. Any script counts as a commit, including one that only `observe` runs. */
+  readonly #workPoints = new Set<string>();
   readonly #shapes = new Map<string, Shape>();
   readonly #commits = new Map<string, Commit>();
   readonly #commitNames = new WeakMap<Step, string>();
@@ -86,7 +88,7 @@ export class ShapeCensus {
   }
 
   /** A message does not count if it may be a reaction to a fault, because it would not recur under the ordinary load. */
-  take(message: Message, isCounted: boolean): void {
+  take(message: Message, isCounted: boolean, mayBeObservation: boolean): void {
     const { step } = message;
     if (beginsStep(message)) {
       this.#followTransaction(step);
@@ -96,7 +98,7 @@ export class ShapeCensus {
     }
     const first = this.#openWrites.get(step.link);
     if (step.isDurable) {
-      if (!this.#isEmptyPoll(message)) this.#takeCommit(message, isCounted);
+      if (!this.#isEmptyPoll(message)) this.#takeCommit(message, isCounted, mayBeObservation);
     } else if (first !== undefined && step.requests.includes(first) && this.#isEmptyPoll(message))
       // A worker may poll inside a transaction, which then has nothing to commit.
       this.#openWrites.delete(step.link);
@@ -224,7 +226,7 @@ export class ShapeCensus {
     return isBackground || isRepeated;
   }
 
-  #takeCommit(message: Message, isCounted: boolean): void {
+  #takeCommit(message: Message, isCounted: boolean, mayBeObservation: boolean): void {
     const { step, side, keys, isBackground } = message;
     const { from } = step.link.route;
     const point = this.nameCommit(step);
@@ -232,7 +234,9 @@ export class ShapeCensus {
     const previous = this.#lastCommits.get(from) ?? point;
     const isRepeated = this.#lastCommits.get(from) === point;
     this.#committed.set(step, isRepeated);
-    this.#lastCommits.set(from, point);
+    if (!mayBeObservation && this.#workPoints.size < MAX_SHAPES) this.#workPoints.add(point);
+    const isWork = this.#workPoints.has(point);
+    if (isWork) this.#lastCommits.set(from, point);
     this.#preparing?.add(point);
     if (this.commitPoints.size < MAX_SHAPES) this.commitPoints.add(point);
     const commit: Commit | undefined = isCounted
@@ -246,6 +250,7 @@ export class ShapeCensus {
     const hasNewKey = text === last?.text && key !== undefined && !Object.is(key, last.key);
     const isPop = kind === 'write' && (isBackground || hasNewKey);
     commit.hasReply = side === 'reply';
+    if (!isWork) return;
     commit.isDelivery ||= commit.isPushed || (commit.hasReply && isPop);
     commit.isRepeated ||= isRepeated;
     commit.followsWrite ||= previous !== point;

@@ -1,4 +1,5 @@
 /** The conditions that decide when a fault is healed. The first one that is met applies. */
+import { isLongOutage } from '../../../nemesis/fault.ts';
 import { type FaultState, isCrashed } from '../fault-state.ts';
 import { awaitRestart, type RestartWait } from './await-restart.ts';
 import type { Condition, ConditionContext, End } from './condition.ts';
@@ -34,6 +35,8 @@ function whenElapsed(entry: FaultState, run: ConditionContext, heal: End): Condi
     const isOnSchedule = after === undefined && sequence === undefined && !entry.postponed;
     const cause = handover === undefined && adaptive === undefined ? 'duration' : 'limit';
     if (entry.cutShort) heal(entry.cutShort);
+    // The wait for an idle application and a slow shutdown must not shorten an outage.
+    else if (isLongOutage(entry.fault)) run.at(run.nowNs() + forNs, () => heal(cause));
     else if (!untilLast) run.at((isOnSchedule ? atNs : startNs) + forNs, () => heal(cause));
   };
   return { arm };

@@ -1,0 +1,110 @@
+/**
+ * Steers the load around the long outage of a dependency, and checks the recovery from it. A client that waits for work
+ * reconnects by other code than one whose request has failed, so the outage begins while the application is idle.
+ */
+import { waitAtMost, waitUntil } from '../../base/timers.ts';
+import type { HistoryEvent } from '../../history/event.ts';
+import type { Fault } from '../../nemesis/fault.ts';
+import type { RunControls } from '../../runner/run/run-extension.ts';
+import { describeDisturbance, type Disturbances } from './disturbances.ts';
+import type { RecoveryCheck } from './recovery.ts';
+import type { TestMonitor } from './test-monitor.ts';
+
+export interface OutageCheckOptions {
+  readonly run: RunControls;
+  readonly monitor: TestMonitor;
+  readonly recovery: RecoveryCheck;
+  readonly disturbances: Disturbances;
+}
+
+/** A job that an earlier kill has interrupted may stay pending for long, although its worker is idle. */
+const DRAIN_MS = 3000;
+/** This covers the requests that follow a job's last visible effect, such as its acknowledgement. */
+const QUIET_MS = 300;
+const IDLE_MS = 2000;
+/** The calls during the outage have failed, so only later ones can show that the background work has resumed. */
+const LOADED_MS = 1000;
+const ANNOUNCE_MS = 5000;
+const POLL_MS = 20;
+
+export class OutageCheck {
+  readonly #options: OutageCheckOptions;
+  #inFlight = 0;
+  #isStopped = false;
+
+  constructor(options: OutageCheckOptions) {
+    this.#options = options;
+  }
+
+  take({ type }: HistoryEvent): void {
+    this.#inFlight += type === 'invoke' ? 1 : -1;
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  /** Calls `inject` once the application is idle, and resumes the load and the observations a little later. */
+  async whileIdle<T>(inject: () => Promise<T>): Promise<T> {
+    const { run, monitor } = this.#options;
+    const resumers = [run.load.pause()];
+    const deadlineMs = performance.now() + DRAIN_MS;
+    const isOver = (): boolean => this.#isStopped || performance.now() >= deadlineMs;
+    await waitAtMost(
+      DRAIN_MS,
+      this.#awaitCalls(isOver).then(() => monitor.awaitKeys(isOver)),
+    );
+    resumers.push(monitor.pause());
+    await this.#sleep(QUIET_MS);
+    const result = await inject();
+    void this.#sleep(IDLE_MS).then(() => {
+      for (const resume of resumers) resume();
+    });
+    return result;
+  }
+
+  /**
+   * Waits until the actions and the background work have recovered, because a later fault might restart a worker that is
+   * stuck. A client that doubles its delays may retry only after as long again as the outage, so each deadline is longer by that.
+   */
+  async confirm(fault: Fault): Promise<void> {
+    const { run, monitor, recovery, disturbances } = this.#options;
+    const { text } = describeDisturbance(fault);
+    const outageMs = fault.forNs / 1e6;
+    // For a service, the outage lasts until it has reconnected, and it may give up until then.
+    const disconnected = run.plan.services?.application ?? [];
+    const end = disturbances.begin({ text, targets: [], disconnected, isDelay: false });
+    monitor.extendDeadline(outageMs);
+    const isServing = await recovery.confirm(text, outageMs);
+    if (isServing && monitor.seesBackgroundWork) await this.#confirmBackgroundWork(text);
+    // Otherwise, the final checks continue the wait.
+    if (!this.#isStopped) end();
+  }
+
+  async #confirmBackgroundWork(fault: string): Promise<void> {
+    const { run, monitor } = this.#options;
+    await this.#sleep(LOADED_MS);
+    const resume = run.load.pause();
+    const line = `waiting for the keys to settle after ${fault}`;
+    const timer = setTimeout(() => run.announce([line]), ANNOUNCE_MS).unref();
+    const isStopped = (): boolean => this.#isStopped;
+    await this.#awaitCalls(isStopped);
+    const quietSinceNs = run.nowNs();
+    const isStuck = await monitor.awaitKeys(isStopped);
+    clearTimeout(timer);
+    if (!isStuck) return resume();
+    // The final observations need not wait for the settling time again.
+    monitor.suspend()(quietSinceNs);
+    const text = `the faults ended early, because the keys did not settle after ${fault}`;
+    run.emit({ type: 'note', text });
+    run.stop();
+  }
+
+  async #awaitCalls(isCancelled: () => boolean): Promise<void> {
+    await waitUntil(() => this.#inFlight === 0, { intervalMs: POLL_MS, isCancelled });
+  }
+
+  async #sleep(timeoutMs: number): Promise<void> {
+    await waitUntil(() => this.#isStopped, { intervalMs: POLL_MS, timeoutMs });
+  }
+}
