@@ -102,3 +102,20 @@ test('the owner of a connection that stays open is looked up, even if it is idle
   await sim.run(sim.sleep(200));
   expect(link.route.from).toBe('worker');
 });
+
+test.each([
+  ['only an observation runs it', 'PEEK key-1', [1], []],
+  ['only an observation runs it, without naming its key', 'PEEK all', [1], []],
+  ['another key is being observed', 'PEEK key-1', [2], ['PEEK', 'TAKE']],
+  ['no key is being observed', 'PEEK all', [], ['PEEK', 'TAKE']],
+])('a script needs the right crashes if %s', async (_, script, observedKeys, expected) => {
+  const sim = new Simulation();
+  for (let turn = 0; turn < 4; turn++) {
+    sim.observedKeys = [];
+    await sim.run(sim.sendAll('api', 'TAKE key-1'));
+    sim.observedKeys = observedKeys;
+    await sim.run(sim.sendAll('api', script).then(() => sim.sleep(300)));
+  }
+  const kills = sim.tracer.shapes.listCandidates().filter(({ trap }) => trap.kind === 'kill');
+  expect(kills.map(({ trap }) => trap.point.split(' ').at(-1)).toSorted()).toEqual(expected);
+});

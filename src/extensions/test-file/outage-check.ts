@@ -2,12 +2,13 @@
  * Steers the load around the long outage of a dependency, and checks the recovery from it. A client that waits for work
  * reconnects by other code than one whose request has failed, so the outage begins while the application is idle.
  */
-import { waitAtMost, waitUntil } from '../../base/timers.ts';
+import { waitUntil } from '../../base/timers.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import type { RunControls } from '../../runner/run/run-extension.ts';
 import { describeDisturbance, type Disturbances } from './disturbances.ts';
 import type { RecoveryCheck } from './recovery.ts';
+import { decideSettlement, type Round } from './settling.ts';
 import type { TestMonitor } from './test-monitor.ts';
 
 export interface OutageCheckOptions {
@@ -15,10 +16,14 @@ export interface OutageCheckOptions {
   readonly monitor: TestMonitor;
   readonly recovery: RecoveryCheck;
   readonly disturbances: Disturbances;
+  /** The test's `settle`, if it has one. */
+  readonly declaredMs: number | undefined;
 }
 
 /** A job that an earlier kill has interrupted may stay pending for long, although its worker is idle. */
-const DRAIN_MS = 3000;
+const UNCHANGED_MS = 2000;
+/** A worker gets this long to work off the backlog of the earlier faults. */
+const MAX_DRAIN_MS = 30_000;
 /** This covers the requests that follow a job's last visible effect, such as its acknowledgement. */
 const QUIET_MS = 300;
 const IDLE_MS = 2000;
@@ -48,11 +53,10 @@ export class OutageCheck {
   async whileIdle<T>(inject: () => Promise<T>): Promise<T> {
     const { run, monitor } = this.#options;
     const resumers = [run.load.pause()];
-    const deadlineMs = performance.now() + DRAIN_MS;
-    const isOver = (): boolean => this.#isStopped || performance.now() >= deadlineMs;
-    await waitAtMost(
-      DRAIN_MS,
-      this.#awaitCalls(isOver).then(() => monitor.awaitKeys(isOver)),
+    await this.#awaitCalls();
+    await monitor.awaitKeys(
+      ({ waitedMs, changedMs }) =>
+        this.#isStopped || waitedMs - changedMs >= UNCHANGED_MS || waitedMs >= MAX_DRAIN_MS,
     );
     resumers.push(monitor.pause());
     await this.#sleep(QUIET_MS);
@@ -82,17 +86,18 @@ export class OutageCheck {
   }
 
   async #confirmBackgroundWork(fault: string): Promise<void> {
-    const { run, monitor } = this.#options;
+    const { run, monitor, declaredMs } = this.#options;
     await this.#sleep(LOADED_MS);
     const resume = run.load.pause();
     const line = `waiting for the keys to settle after ${fault}`;
     const timer = setTimeout(() => run.announce([line]), ANNOUNCE_MS).unref();
-    const isStopped = (): boolean => this.#isStopped;
-    await this.#awaitCalls(isStopped);
+    await this.#awaitCalls();
     const quietSinceNs = run.nowNs();
-    const isStuck = await monitor.awaitKeys(isStopped);
+    const decide = (round: Round): string | undefined => decideSettlement(round, declaredMs);
+    const last = await monitor.awaitKeys((round) => this.#isStopped || decide(round) !== undefined);
     clearTimeout(timer);
-    if (!isStuck) return resume();
+    // A worker that is still working off a backlog has recovered.
+    if (last === undefined || decide(last) !== 'settled') return resume();
     // The final observations need not wait for the settling time again.
     monitor.suspend()(quietSinceNs);
     const text = `the faults ended early, because the keys did not settle after ${fault}`;
@@ -100,8 +105,8 @@ export class OutageCheck {
     run.stop();
   }
 
-  async #awaitCalls(isCancelled: () => boolean): Promise<void> {
-    await waitUntil(() => this.#inFlight === 0, { intervalMs: POLL_MS, isCancelled });
+  async #awaitCalls(): Promise<void> {
+    await waitUntil(() => this.#inFlight === 0 || this.#isStopped, { intervalMs: POLL_MS });
   }
 
   async #sleep(timeoutMs: number): Promise<void> {

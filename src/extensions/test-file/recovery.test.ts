@@ -7,6 +7,7 @@ afterEach(() => vi.useRealTimers());
 
 function create(outcomes: (string | Promise<string>)[], preflight = true, addressed = 1) {
   const events: unknown[] = [];
+  const timeoutsMs: number[] = [];
   const paused = new Set<string>();
   const createPausable = (name: string) => ({
     pause: () => (paused.add(name), () => void paused.delete(name)),
@@ -32,14 +33,17 @@ function create(outcomes: (string | Promise<string>)[], preflight = true, addres
     instances: 1,
     addressed,
     take() {},
-    run: async () => [{ action: 'add', outcome: await outcomes.shift() }],
+    async run({ timeoutMs }: { timeoutMs: number }) {
+      timeoutsMs.push(timeoutMs);
+      return [{ action: 'add', outcome: await outcomes.shift() }];
+    },
   };
   const services = { restarts: 0, async settle() {}, async awaitStarts() {} };
   const observers = createPausable('observers');
   const check = new RecoveryCheck(run as never, probe as never, services, observers, 0);
   const listUnmet = () =>
     findUnmet([RECOVERY, EARLIER_RECOVERY, ALL_INSTANCES], check.evidence).map(({ name }) => name);
-  return { check, events, paused, listUnmet };
+  return { check, events, paused, timeoutsMs, listUnmet };
 }
 
 test.each(['unavailable', 'recovered', 'interrupted'])(
@@ -53,6 +57,16 @@ test.each(['unavailable', 'recovered', 'interrupted'])(
     expect(listUnmet()).toEqual([RECOVERY.name]);
   },
 );
+
+test('the extra time applies only to its own fault, also if the final check has to confirm that', async () => {
+  const { check, timeoutsMs } = create(['recovered', 'recovered', 'recovered']);
+  await check.confirm('the outage', 10_000);
+  await check.confirm('the pause');
+  check.stop();
+  await check.confirm('the outage', 10_000);
+  await check.conclude();
+  expect(timeoutsMs).toEqual([11_000, 1000, 11_000]);
+});
 
 test('a fault that follows an unseen recovery makes the pass weak', async () => {
   const { check, listUnmet } = create([], false);

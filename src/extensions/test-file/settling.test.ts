@@ -37,6 +37,14 @@ test('never accuses a system that completes in time or is still working', () => 
   }
 });
 
+test('waits longer after an outage, but only while the background work needs it', () => {
+  const round = { waitedMs: 12_000, changedMs: 0, isPending: true, extraMs: 10_000 };
+  expect(decideSettlement(round, 3000)).toBeUndefined();
+  expect(decideSettlement({ ...round, waitedMs: 13_000 }, 3000)).toBe('settled');
+  expect(decideSettlement({ ...round, isPending: false }, 3000)).toBe('settled');
+  expect(decideSettlement({ ...round, isPending: false, changedMs: 12_000 }, 3000)).toBeUndefined();
+});
+
 test('does not take a state for changing because a slow round has noticed its last change late', () => {
   const round = { waitedMs: 41_000, changedMs: 40_000, isPending: false };
   expect(decideSettlement(round, 15_000)).toBeUndefined();

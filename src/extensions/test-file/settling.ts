@@ -11,7 +11,7 @@ export interface Round {
   readonly changedMs: number;
   /** Whether an `eventually` assertion does not hold yet. */
   readonly isPending: boolean;
-  /** How much longer than the settling time such an assertion may take, because an outage has just ended. */
+  /** How much longer than the settling time the background work may take, because an outage has just ended. */
   readonly extraMs?: number;
 }
 
@@ -20,8 +20,12 @@ const QUIET_MS = 3000;
 /** Without a declared `settle`, hermes waits for this long at most while the system works off a backlog. */
 const MAX_WAIT_MS = 300_000;
 
-export function getSettleMs({ settle }: Pick<Test, 'settle'>): number {
-  return settle === undefined ? DEFAULT_SETTLE_MS : requireDuration(settle, 'settle');
+export function getDeclaredSettleMs({ settle }: Pick<Test, 'settle'>): number | undefined {
+  return settle === undefined ? undefined : requireDuration(settle, 'settle');
+}
+
+export function getSettleMs(test: Pick<Test, 'settle'>): number {
+  return getDeclaredSettleMs(test) ?? DEFAULT_SETTLE_MS;
 }
 
 /** Returns the outcome, or undefined if another round is needed. `declaredMs` is the test's `settle`. */
@@ -36,7 +40,7 @@ export function decideSettlement(
   const quietMs = isPending ? settleMs / 3 : Math.min(QUIET_MS, settleMs / 3);
   if (waitedMs - changedMs >= quietMs) return 'settled';
   const limitMs =
-    declaredMs === undefined ? MAX_WAIT_MS : declaredMs + (isPending ? 0 : 2 * quietMs);
+    declaredMs === undefined ? MAX_WAIT_MS : declaredMs + extraMs + (isPending ? 0 : 2 * quietMs);
   // A slow round notices a change late, so a state in which everything holds counts as changing only if this round saw that.
   return waitedMs >= limitMs && (isPending || changedMs >= waitedMs) ? 'changing' : undefined;
 }

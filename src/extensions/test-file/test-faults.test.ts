@@ -2,8 +2,8 @@ import { expect, test } from 'vitest';
 import { fromKeys } from '../../base/from-keys.ts';
 import { random } from '../../base/random.ts';
 import { planLayout } from '../../cluster/compose/layout.ts';
-import { FAULT_KINDS, type Fault } from '../../nemesis/fault.ts';
-import { kill, partition, pause } from './define-test.ts';
+import { FAULT_KINDS, type Fault, isLongOutage } from '../../nemesis/fault.ts';
+import { kill, partition, pause, restart } from './define-test.ts';
 import { planTestFaults, type TestFaultOptions } from './test-faults.ts';
 import type { Test } from './test.ts';
 
@@ -75,7 +75,44 @@ test('a dependency in a Compose project is restarted only if it has a data volum
   };
   const layout = planLayout(project, [{ host: 'api', port: 80 }], { test: 'shop.hermes.ts' });
   const restarts = plan(undefined, { services: layout }).filter(({ kind }) => kind === 'restart');
-  expect(restarts.map(({ nodes }) => nodes)).toEqual([['db']]);
+  expect(nodesOf(restarts)).toEqual(['db']);
+});
+
+const withDependencies = {
+  ...services,
+  groups: [...groups, ['queue'], ['cache'], ['unused']],
+  aimed: [...groups.flat(), 'queue', 'cache', 'unused'],
+  persistent: ['db1', 'db2', 'queue'],
+  relayed: ['cache', 'db1', 'localhost:5432', 'mailer', 'queue'],
+};
+
+function listOutages(faults: Test['faults'], overrides: Partial<TestFaultOptions> = {}): string[] {
+  return plan(faults, { services: withDependencies, ...overrides })
+    .filter(isLongOutage)
+    .map(({ kind, nodes, forNs }) => `${kind} ${String(nodes)} ${forNs / 1e9}`);
+}
+
+test('each dependency gets one long outage, which is a restart only if that loses no data', () => {
+  const capabilities = { ...fromKeys(FAULT_KINDS, () => true as const), disconnect: 'no network' };
+  expect(listOutages(undefined, { capabilities, durationMs: 600_000 })).toEqual([
+    'disconnect db1,db2 10',
+    'restart queue 10',
+    'disconnect cache 10',
+    'disconnect localhost:5432 10',
+  ]);
+});
+
+test.each([
+  ['a long failover', { failoverMs: 8000 }, ['disconnect cache 16']],
+  ['a short time limit', { durationMs: 19_000 }, []],
+])('the outage of the only aimed dependency allows for %s', (_, overrides, expected) => {
+  const layout = { ...withDependencies, aimed: ['cache'] };
+  expect(listOutages(undefined, { services: layout, ...overrides })).toEqual(expected);
+});
+
+test('only the first long restart of a listed dependency begins while the application is idle', () => {
+  const faults = [restart('queue', '12s'), restart('cache', '5s'), restart('api', '12s')];
+  expect(listOutages(faults, { durationMs: 120_000 })).toEqual(['restart queue 12']);
 });
 
 test('a member of a store keeps only the endpoints while it is cut off', () => {

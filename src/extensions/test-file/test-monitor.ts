@@ -4,6 +4,7 @@ import type { HistoryEvent } from '../../history/event.ts';
 import type { ClientSystem } from '../../runner/clients/adapter.ts';
 import type { RunControls } from '../../runner/run/run-extension.ts';
 import { describeRequestFailure } from './call-errors.ts';
+import type { Round } from './settling.ts';
 import type { TestClients } from './test-clients.ts';
 import { TestObserver } from './test-observer.ts';
 import { hasAssertions, hasOwnAssertions, hasOwnChecks } from './test-workload.ts';
@@ -81,9 +82,9 @@ export class TestMonitor {
     this.#observer?.extendDeadline(extraMs);
   }
 
-  /** Waits for the background work while the load is paused. Resolves with whether it has exceeded the settling time. */
-  async awaitKeys(isCancelled: () => boolean): Promise<boolean> {
-    return this.seesBackgroundWork && (await this.#observer?.awaitKeys(isCancelled)) === true;
+  /** Waits for the background work while the load is paused. Resolves with the last round if `isOver` ends the wait first. */
+  async awaitKeys(isOver: (round: Round) => boolean): Promise<Round | undefined> {
+    return this.seesBackgroundWork ? this.#observer?.awaitKeys(isOver) : undefined;
   }
 
   close(): void {

@@ -9,10 +9,9 @@ import type { RecordedObservation, Settlement } from '../../checkers/assertions/
 import type { HistoryEvent } from '../../history/event.ts';
 import type { RunControls } from '../../runner/run/run-extension.ts';
 import { isCountdown, type TimedState } from './countdown.ts';
-import { requireDuration } from './define-test.ts';
 import { type ActionCall, Evaluator } from './evaluator.ts';
 import { ObservationQueue } from './observation-queue.ts';
-import { decideSettlement } from './settling.ts';
+import { decideSettlement, getDeclaredSettleMs, type Round } from './settling.ts';
 import type { TestClients } from './test-clients.ts';
 import type { ClientSystem } from '../../runner/clients/adapter.ts';
 import { hasOwnAssertions } from './test-workload.ts';
@@ -48,7 +47,6 @@ export class TestObserver {
   readonly #clients: TestClients;
   readonly #evaluator: Evaluator;
   readonly #queue: ObservationQueue;
-  readonly #declaredMs: number | undefined;
   readonly #keys = new Map<number, KeyState>();
   /** The keys that will be observed again before the faults end, except those being observed. */
   readonly #scheduled = new Set<KeyState>();
@@ -68,8 +66,6 @@ export class TestObserver {
     this.#clients = clients;
     this.#evaluator = new Evaluator(clients.test);
     this.#queue = new ObservationQueue(system);
-    const { settle } = clients.test;
-    this.#declaredMs = settle === undefined ? undefined : requireDuration(settle, 'settle');
     this.#tick();
   }
 
@@ -119,17 +115,17 @@ export class TestObserver {
     this.#extendedNs = this.#run.nowNs() + extraMs * MS;
   }
 
-  /** Observes the keys until their `eventually` assertions hold. Resolves with whether the settling time has passed first. */
-  async awaitKeys(isCancelled: () => boolean): Promise<boolean> {
+  /** Observes the keys until their `eventually` assertions hold. Resolves with the last round if `isOver` ends the wait first. */
+  async awaitKeys(isOver: (round: Round) => boolean): Promise<Round | undefined> {
     const fromNs = this.#run.nowNs();
-    for (let gapNs = TICK_NS; !isCancelled(); gapNs = Math.min(1.25 * gapNs, MAX_ROUND_GAP_NS)) {
+    for (let gapNs = TICK_NS; ; gapNs = Math.min(1.25 * gapNs, MAX_ROUND_GAP_NS)) {
       const waitedMs = (this.#run.nowNs() - fromNs) / MS;
       await Promise.all(this.#listUnsettled().map(({ key }) => this.inspect(key)));
-      if (this.#listUnsettled().length === 0 || isCancelled()) break;
-      if (this.#decide(fromNs, waitedMs, true) !== undefined) return true;
+      if (this.#listUnsettled().length === 0) return undefined;
+      const round = this.#createRound(fromNs, waitedMs, true);
+      if (isOver(round)) return round;
       await this.#sleep(gapNs);
     }
-    return false;
   }
 
   conclude(done: () => void): void {
@@ -250,6 +246,7 @@ export class TestObserver {
 
   async #settle(): Promise<Settlement> {
     const { observe } = this.#clients.test;
+    const declaredMs = getDeclaredSettleMs(this.#clients.test);
     const isOnlyCompared =
       this.#run.plan.comparison !== undefined && !hasOwnAssertions(this.#clients.test);
     const needsSettling = observe !== undefined && !isOnlyCompared;
@@ -259,19 +256,20 @@ export class TestObserver {
       const waitedMs = Math.round((this.#run.nowNs() - fromNs) / MS);
       const missed = await this.#observeAll(states);
       const isPending = states.some(({ latest }) => latest?.isPending);
+      const round = this.#createRound(fromNs, waitedMs, isPending);
       const isEndingEarly = this.#isViolated || this.#run.isEndingEarly() || missed.length > 0;
-      const waited = isEndingEarly ? 'hurried' : this.#decide(fromNs, waitedMs, isPending);
+      const waited = isEndingEarly ? 'hurried' : decideSettlement(round, declaredMs);
       const outcome = needsSettling ? waited : 'settled';
       if (outcome !== undefined) return this.#describe(outcome, waitedMs, missed);
-      const leftNs = fromNs + (this.#declaredMs ?? 0) * MS - this.#run.nowNs();
+      const leftNs = fromNs + (declaredMs ?? 0) * MS - this.#run.nowNs();
       await this.#sleep(leftNs > 0 ? Math.min(gapNs, leftNs + MS) : gapNs);
     }
   }
 
-  #decide(fromNs: number, waitedMs: number, isPending: boolean): Settlement['outcome'] | undefined {
+  #createRound(fromNs: number, waitedMs: number, isPending: boolean): Round {
     const changedMs = Math.max(0, (this.#lastChange?.timeNs ?? 0) - fromNs) / MS;
     const extraMs = Math.max(0, this.#extendedNs - fromNs) / MS;
-    return decideSettlement({ waitedMs, changedMs, isPending, extraMs }, this.#declaredMs);
+    return { waitedMs, changedMs, isPending, extraMs };
   }
 
   #describe(outcome: Settlement['outcome'], waitedMs: number, keys: number[]): Settlement {

@@ -50,7 +50,7 @@ import { ALL_INSTANCES, EARLIER_RECOVERY, RECOVERY, RecoveryCheck } from './reco
 import { RecoveryProbe } from './recovery-probe.ts';
 import { oweUptime, ServiceMonitor } from './service-monitor.ts';
 import { listPorts } from './service-ports.ts';
-import { getSettleMs } from './settling.ts';
+import { getDeclaredSettleMs, getSettleMs } from './settling.ts';
 
 export interface TestRunOptions {
   readonly test: Test;
@@ -264,8 +264,13 @@ export class TestRun implements RunExtension {
     const settleMs = getSettleMs(this.#options.test);
     this.#monitor = new TestMonitor(run, this.#system, this.clients);
     this.recovery = new RecoveryCheck(run, this.#probe, this.services, this.#monitor, settleMs);
-    const { recovery, disturbances } = this;
-    this.#outages = new OutageCheck({ run, monitor: this.#monitor, recovery, disturbances });
+    this.#outages = new OutageCheck({
+      run,
+      monitor: this.#monitor,
+      recovery: this.recovery,
+      disturbances: this.disturbances,
+      declaredMs: getDeclaredSettleMs(this.#options.test),
+    });
     this.services.start();
   }
 
