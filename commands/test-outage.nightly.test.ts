@@ -155,7 +155,7 @@ describe('a correct application', { timeout: 300_000 }, () => {
   test('keeps the data of a dependency that is not persistent', async () => {
     const { code, summary } = await fuzzQueue({ redis: VOLATILE, worker: 'backoff' });
     expect(code, summary).toBe(0);
-    expect(summary).toMatch(/disconnect 1\/1 /);
+    expect(summary).toMatch(/took effect: .*disconnect/);
     expect(summary).not.toMatch(/long outage|weak/);
   });
 

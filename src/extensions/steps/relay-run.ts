@@ -55,7 +55,9 @@ export class RelayRun implements RunExtension {
       prefix: name,
       clock: REAL_CLOCK,
       isWorker: this.#isWorker,
-      listObserved: () => test.observedKeys,
+      // The services connect before the clients exist.
+      mayBeObserved: (keys) =>
+        this.tracer.phase === 'running' && test.clients.observations.mayExplain(keys),
       isUndisturbed: (service) =>
         this.#run !== undefined &&
         !disturbances.isTarget(service) &&

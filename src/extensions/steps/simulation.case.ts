@@ -1,5 +1,6 @@
 /** Runs the code of a small application against the real tracer, in virtual time and without sockets. */
 import { setImmediate } from 'node:timers/promises';
+import { PendingObservations } from '../test-file/pending-observations.ts';
 import type { Clock } from './clock.ts';
 import type { Link, Step } from './relay/link.ts';
 import type { Services } from './services.ts';
@@ -20,9 +21,9 @@ export class Simulation implements Clock {
     clock: this,
     isWorker: (service) => service === 'worker',
     isUndisturbed: () => !this.#isDisturbed,
-    listObserved: () => this.observedKeys,
+    mayBeObserved: (keys) => this.observations.mayExplain(keys),
   });
-  observedKeys: number[] = [];
+  readonly observations = new PendingObservations();
   /** The services that have been killed, and the faults whose recovery has been checked. */
   readonly kills: string[] = [];
   readonly recoveries: string[] = [];

@@ -16,7 +16,7 @@ function describeStep(text: string, shape = ''): StepText {
     clock: REAL_CLOCK,
     isUndisturbed: () => true,
     isWorker: () => false,
-    listObserved: () => [],
+    mayBeObserved: () => false,
   });
   const link = { route: { from: 'api', to: 'db' } };
   const step = { link, request: { text, shape }, replies: [{ text }], unanswered: 0 };
@@ -104,17 +104,19 @@ test('the owner of a connection that stays open is looked up, even if it is idle
 });
 
 test.each([
-  ['only an observation runs it', 'PEEK key-1', [1], []],
-  ['only an observation runs it, without naming its key', 'PEEK all', [1], []],
-  ['another key is being observed', 'PEEK key-1', [2], ['PEEK', 'TAKE']],
-  ['no key is being observed', 'PEEK all', [], ['PEEK', 'TAKE']],
-])('a script needs the right crashes if %s', async (_, script, observedKeys, expected) => {
+  ['during its observation', 'PEEK key-1', 1, false, []],
+  ['during an observation, without naming a key', 'PEEK all', 1, false, []],
+  ['after its observation has timed out', 'PEEK key-1', 1, true, []],
+  ['during the observation of another key', 'PEEK key-1', 2, false, ['PEEK', 'TAKE']],
+])('a script that runs %s gets the right crashes', async (_, script, key, isLate, expected) => {
   const sim = new Simulation();
+  const peek = () => sim.run(sim.sendAll('api', script).then(() => sim.sleep(300)));
+  const signal = isLate ? AbortSignal.abort() : new AbortController().signal;
+  await sim.run(sim.sendAll('api', 'TAKE key-0'));
   for (let turn = 0; turn < 4; turn++) {
-    sim.observedKeys = [];
+    await sim.observations.track(key, signal, isLate ? async () => {} : peek);
+    if (isLate) await peek();
     await sim.run(sim.sendAll('api', 'TAKE key-1'));
-    sim.observedKeys = observedKeys;
-    await sim.run(sim.sendAll('api', script).then(() => sim.sleep(300)));
   }
   const kills = sim.tracer.shapes.listCandidates().filter(({ trap }) => trap.kind === 'kill');
   expect(kills.map(({ trap }) => trap.point.split(' ').at(-1)).toSorted()).toEqual(expected);

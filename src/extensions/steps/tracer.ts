@@ -25,8 +25,8 @@ export interface TracerOptions {
   /** Returns whether a service runs as usual, as opposed to starting or reacting to a fault. */
   isUndisturbed(service: string): boolean;
   isWorker(service: string): boolean;
-  /** Returns the keys of the observations in flight. */
-  listObserved(): readonly number[];
+  /** Returns whether an observation may have caused a step that names these keys of the history. */
+  mayBeObserved(keys: readonly number[]): boolean;
 }
 
 const MAX_SCANNED_BYTES = 65_536;
@@ -183,22 +183,16 @@ export class Tracer implements LinkListener {
       chunk.toString('latin1', 0, MAX_SCANNED_BYTES) + (side === 'request' ? request.text : '');
     const mentions = Array.from(content.matchAll(this.#mention), ([, key]) => Number(key));
     const keys = [...new Set(mentions)];
-    const { clock, isUndisturbed } = this.#options;
+    const { clock, isUndisturbed, mayBeObserved } = this.#options;
     const message = { step, side, content, keys, timeMs: clock.nowMs(), ...this.#classify(step) };
     this.#followKeys(message);
-    this.shapes.take(message, isUndisturbed(link.route.from), this.#mayBelongToObservation(step));
+    this.shapes.take(message, isUndisturbed(link.route.from), mayBeObserved(this.listKeys(step)));
     if (this.#claimant?.(message) === true) return void this.#recorded.add(step);
     const recent = this.listRecent(link.route.from);
     if (beginsStep(message)) recent.push({ step, timeNs: this.nowNs() });
     if (recent.length > MAX_RECENT_STEPS) recent.shift();
     if (this.#recorded.has(step)) return;
     for (const key of this.listKeys(step)) this.#record(step, key);
-  }
-
-  /** A step that names no key of the history may belong to any observation. */
-  #mayBelongToObservation(step: Step): boolean {
-    const keys = this.listKeys(step);
-    return this.#options.listObserved().some((key) => keys.length === 0 || keys.includes(key));
   }
 
   #followKeys({ step, keys }: Message): void {

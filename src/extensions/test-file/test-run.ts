@@ -133,10 +133,6 @@ export class TestRun implements RunExtension {
     return this.#clients as TestClients;
   }
 
-  get observedKeys(): readonly number[] {
-    return this.#clients?.observedKeys ?? [];
-  }
-
   /** It exists once the run has started, unless the preflight has failed. */
   get monitor(): TestMonitor | undefined {
     return this.#monitor;
