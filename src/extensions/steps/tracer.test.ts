@@ -111,12 +111,10 @@ test.each([
 ])('a script that runs %s gets the right crashes', async (_, script, key, isLate, expected) => {
   const sim = new Simulation();
   const peek = () => sim.run(sim.sendAll('api', script).then(() => sim.sleep(300)));
-  const signal = isLate ? AbortSignal.abort() : new AbortController().signal;
-  await sim.run(sim.sendAll('api', 'TAKE key-0'));
+  const fail = () => Promise.reject(new Error('timeout'));
   for (let turn = 0; turn < 4; turn++) {
-    await sim.observations.track(key, signal, isLate ? async () => {} : peek);
-    if (isLate) await peek();
-    await sim.run(sim.sendAll('api', 'TAKE key-1'));
+    await sim.observations.track(key, isLate ? fail : peek).catch(peek);
+    await sim.run(sim.sendAll('api', 'TAKE key-0'));
   }
   const kills = sim.tracer.shapes.listCandidates().filter(({ trap }) => trap.kind === 'kill');
   expect(kills.map(({ trap }) => trap.point.split(' ').at(-1)).toSorted()).toEqual(expected);

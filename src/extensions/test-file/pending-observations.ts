@@ -1,23 +1,28 @@
 /** Tracks the observations whose requests the application may still be serving. */
 export class PendingObservations {
   readonly #inFlight: number[] = [];
-  /** The application may serve an observation long after it has timed out. */
-  readonly #timedOut = new Set<number>();
-  #hasLatestTimedOut = false;
+  /** The requests of an observation may reach a dependency long after it has failed, as they do after an outage. */
+  readonly #failed = new Set<number>();
+  #hasLatestFailed = false;
 
-  /** The signal aborts when the observation times out. */
-  track<T>(key: number, signal: AbortSignal, observe: () => Promise<T>): Promise<T> {
+  async track<T>(key: number, observe: () => Promise<T>): Promise<T> {
     this.#inFlight.push(key);
-    return observe().finally(() => {
+    try {
+      const state = await observe();
+      this.#hasLatestFailed = false;
+      return state;
+    } catch (error) {
+      this.#hasLatestFailed = true;
+      this.#failed.add(key);
+      throw error;
+    } finally {
       this.#inFlight.splice(this.#inFlight.indexOf(key), 1);
-      this.#hasLatestTimedOut = signal.aborted;
-      if (signal.aborted) this.#timedOut.add(key);
-    });
+    }
   }
 
   /** Returns whether an observation may have caused a request that names these keys. One that names none may belong to any. */
   mayExplain(keys: readonly number[]): boolean {
-    if (keys.length === 0) return this.#inFlight.length > 0 || this.#hasLatestTimedOut;
-    return keys.some((key) => this.#inFlight.includes(key) || this.#timedOut.has(key));
+    if (keys.length === 0) return this.#inFlight.length > 0 || this.#hasLatestFailed;
+    return keys.some((key) => this.#inFlight.includes(key) || this.#failed.has(key));
   }
 }

@@ -24,6 +24,8 @@ interface Commit extends Shape {
   /** Whether it hands work to the service, as a pushed message or the reply to a pop does. */
   isDelivery?: boolean;
   followsWrite?: boolean;
+  /** How often a call or a job has sent it. Any script counts as a commit, including one that only `observe` runs. */
+  seenAsWork?: number;
   /** Whether it has been sent twice in a row, as a debit and a credit with the same shape are. */
   isRepeated?: boolean;
   hasReply?: boolean;
@@ -53,8 +55,6 @@ export function nameRoute({ from, to }: Route): string {
 export class ShapeCensus {
   /** The points of all commits so far, including those that do not count for the traps. */
   readonly commitPoints = new Set<string>();
-  /** The points of the commits of calls and jobs. Any script counts as a commit, including one that only `observe` runs. */
-  readonly #workPoints = new Set<string>();
   readonly #shapes = new Map<string, Shape>();
   readonly #commits = new Map<string, Commit>();
   readonly #commitNames = new WeakMap<Step, string>();
@@ -181,9 +181,11 @@ export class ShapeCensus {
     const commits = [...this.#commits.values()].filter(
       (each) => isRecurring(each) && !this.#preparedCommits?.includes(each.point),
     );
-    const later = commits.filter(
-      (each) => (each.isDelivery || each.followsWrite) && !this.#firstCommits.has(each.point),
-    );
+    const later = commits
+      .filter(isRecurringWork)
+      .filter(
+        (each) => (each.isDelivery || each.followsWrite) && !this.#firstCommits.has(each.point),
+      );
     const repeated = later.filter(
       (each) =>
         each.isRepeated && each.hasReply && !each.isDelivery && !this.#attributed.has(each.point),
@@ -234,8 +236,7 @@ export class ShapeCensus {
     const previous = this.#lastCommits.get(from) ?? point;
     const isRepeated = this.#lastCommits.get(from) === point;
     this.#committed.set(step, isRepeated);
-    if (!mayBeObservation && this.#workPoints.size < MAX_SHAPES) this.#workPoints.add(point);
-    const isWork = this.#workPoints.has(point);
+    const isWork = !mayBeObservation || isRecurringWork(this.#commits.get(point));
     if (isWork) this.#lastCommits.set(from, point);
     this.#preparing?.add(point);
     if (this.commitPoints.size < MAX_SHAPES) this.commitPoints.add(point);
@@ -251,6 +252,7 @@ export class ShapeCensus {
     const isPop = kind === 'write' && (isBackground || hasNewKey);
     commit.hasReply = side === 'reply';
     if (!isWork) return;
+    commit.seenAsWork = (commit.seenAsWork ?? 0) + 1;
     commit.isDelivery ||= commit.isPushed || (commit.hasReply && isPop);
     commit.isRepeated ||= isRepeated;
     commit.followsWrite ||= previous !== point;
@@ -284,6 +286,10 @@ function count(
 
 function isRecurring({ seen }: Shape): boolean {
   return seen >= MIN_OCCURRENCES;
+}
+
+function isRecurringWork(commit: Commit | undefined): boolean {
+  return (commit?.seenAsWork ?? 0) >= MIN_OCCURRENCES;
 }
 
 function listRequests({ requests }: Step): Request[] {
