@@ -180,7 +180,7 @@ describe('a correct application', { timeout: 300_000 }, () => {
       );
   });
 
-  test('is told if its time limit leaves no room for the outage', async () => {
+  test('passes with the outage listed as not tested if its time limit is too short', async () => {
     const { code, summary } = await fuzzQueue({ members: 'timeLimit: 3' });
     expect(code, summary).toBe(0);
     expect(summary).toMatch(/not tested .*a long outage of redis/);

@@ -117,5 +117,5 @@ test.each([
     await sim.run(sim.sendAll('api', 'TAKE key-0'));
   }
   const kills = sim.tracer.shapes.listCandidates().filter(({ trap }) => trap.kind === 'kill');
-  expect(kills.map(({ trap }) => trap.point.split(' ').at(-1)).toSorted()).toEqual(expected);
+  expect(kills.map(({ trap }) => trap.point.replace(/.* /, '')).toSorted()).toEqual(expected);
 });
