@@ -10,6 +10,7 @@ const PAUSE = {
   shape: 'one',
   nodes: ['worker'],
   links: [],
+  params: {},
 } as unknown as Fault;
 
 /** Each call is its action, the second of its invocation, and its error if it fails. */

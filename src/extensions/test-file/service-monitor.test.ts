@@ -45,7 +45,7 @@ function monitorModel(mayExit: string[] = []) {
   monitor.start();
   const injectForMinute = async (fault: Partial<Fault>, effect: () => void): Promise<void> => {
     await new Promise((done) =>
-      monitor.inject({ id: 1, nodes: [], links: [], ...fault } as Fault, done),
+      monitor.inject({ id: 1, nodes: [], links: [], params: {}, ...fault } as Fault, done),
     );
     effect();
     await vi.advanceTimersByTimeAsync(60_000);
