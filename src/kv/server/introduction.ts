@@ -30,16 +30,19 @@ export interface Conflict {
 export function findConflict(local: LinkEnd, remote: LinkEnd): Conflict | undefined {
   const self = nodeName(local.node.id);
   const peer = nodeName(remote.node.id);
-  // Neither end can tell which cluster is in use, and a forgotten replica of the old one must not stop the new one.
+  // A forgotten replica of an old cluster must not stop the new one.
   const otherCluster: Conflict = {
     kind: 'peer',
     reason: `${peer} and ${self} belong to different clusters with the same name; stop the replicas of the old one`,
   };
-  if (isDuplicate(local, remote))
-    return isDuplicate(remote, local)
-      ? otherCluster
-      : { kind: 'duplicate', reason: `${peer} knows ${self} with another data directory` };
-  if (isDuplicate(remote, local))
+  const duplicates = [
+    ...(isDuplicate(local, remote) ? [local] : []),
+    ...(isDuplicate(remote, local) ? [remote] : []),
+  ];
+  if (duplicates.length === 2 || duplicates.some(hasOwnCluster)) return otherCluster;
+  if (duplicates.includes(local))
+    return { kind: 'duplicate', reason: `${peer} knows ${self} with another data directory` };
+  if (duplicates.includes(remote))
     return {
       kind: 'peer',
       reason: `${peer} has another data directory than before, but was started with --bootstrap`,
@@ -65,6 +68,11 @@ function isDuplicate(end: LinkEnd, witness: LinkEnd): boolean {
     return false;
   // A witness that has seen only a replacement cannot recognize the original when it returns.
   return known.origin !== 'empty' || node.inc === FIRST_INCARNATION;
+}
+
+/** Reports whether all of several initial members accept a directory, so that none of an earlier cluster is left. */
+function hasOwnCluster({ isEstablished, initialMembers = [] }: LinkEnd): boolean {
+  return isEstablished === true && initialMembers.length > 1;
 }
 
 /** Reports whether an earlier release wrote one directory, and the other was bootstrapped without ever meeting it. */

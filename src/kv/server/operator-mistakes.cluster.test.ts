@@ -219,15 +219,20 @@ test('a forgotten replica of an earlier cluster does not stop its successor', as
   await using cluster = await start('raft');
   const [n1, n2, n3] = cluster.nodes as Three;
   await waitUntilKnown(cluster.nodes);
-  await stop(n1, n2, n3);
+  const n4 = await cluster.add();
+  await eventually(async () => Object.keys(readRecord(n4).peers).length === 3);
+  await stop(n1, n2, n3, n4);
   for (const { data } of cluster.nodes) renameSync(data, `${data}.old`);
   await Promise.all(cluster.nodes.map((node) => node.restart(['--bootstrap'])));
   await waitUntilKnown(cluster.nodes);
   await stop(n3);
   await n3.restart(['--data', `${n3.data}.old`]);
   await eventually(async () => n1.stderr().includes('belong to different clusters'), n1.stderr);
+  await n4.restart();
+  await eventually(async () => n1.stderr().includes('n4 and n1 belong to different'), n1.stderr);
   await expectReply(n1, 'SET k 1', 'OK');
-  expect((await status(n3)).links).toEqual([]);
+  for (const node of [n3, n4])
+    expect((await status(node)).links.map(({ peer }) => peer)).not.toContain('n1');
 });
 
 test('a replica names the peers that it cannot reach', async () => {
