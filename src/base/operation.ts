@@ -188,8 +188,11 @@ export interface NodeStatus {
   readonly acceptors?: readonly NodeId[];
   /** This node's role in view changes. `lost` means that it was an acceptor but lost its disk and must not vote. */
   readonly vote?: 'yes' | 'none' | 'lost';
-  /** The progress of a state transfer: the number of keys copied so far and the total at the source. */
-  readonly transfer?: { readonly keys: number; readonly of: number };
+  /**
+   * The progress of a state transfer: the number of keys copied so far and the total at the source. `progress` has no
+   * unit, and also grows while no keys arrive, such as while the source sorts them. Older builds omit it.
+   */
+  readonly transfer?: { readonly keys: number; readonly of: number; readonly progress?: number };
   /** The number of keys in each protocol state (`V`, `I`, `W`, …) and in total. */
   readonly keys: Readonly<Record<string, number>>;
   /** Additional protocol-specific fields, such as `{ term: 3, commit: 120 }`. */

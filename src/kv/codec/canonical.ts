@@ -27,6 +27,7 @@ export function fromCanonical(bytes: Uint8Array): unknown {
 function tag(this: Record<string, unknown>, name: string, value: unknown): unknown {
   const raw = this[name];
   if (raw instanceof Uint8Array) return { $bytes: base64Text(raw) };
+  if (value instanceof Uint8Array) return { $bytes: base64Text(value) };
   if (typeof raw === 'bigint') return { $int: String(raw) };
   if (raw === Infinity) return { $infinity: true };
   if (!(value instanceof Map)) return value;

@@ -124,8 +124,12 @@ export interface Effects<M, R> {
    * input reports when it is on disk. The next incarnation receives the records in order.
    */
   append(record: R): number;
-  /** Atomically replaces the whole log with these records. Returns a position, as `append` does. */
-  checkpoint(records: readonly R[]): number;
+  /**
+   * Atomically replaces the whole log with these records. Returns a position, as `append` does.
+   * @param isRedundant Whether the node could as well recover from the records that are replaced. The host may then
+   * keep appending to those, and replace them later or never.
+   */
+  checkpoint(records: readonly R[], isRedundant?: boolean): number;
   /** Asks the host to test its disk, and to submit `Protocol.healthyDiskCommand` if that succeeds. */
   probeDisk?(): void;
   /**

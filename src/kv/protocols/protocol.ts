@@ -146,6 +146,12 @@ export interface Protocol<S = any, M = any, R = any, A = any, G = any> {
   readonly groupsWrites?: number;
   /** Messages of this frame kind or a higher one overtake those that wait for a slow link. They must be small. */
   readonly firstUrgentKind?: number;
+  /** Lets the server slow down a state transfer while clients write. */
+  readonly transfer?: {
+    readonly messageKinds: readonly string[];
+    /** Returns a number that grows with every update that reaches this node. */
+    countUpdates(s: S): number;
+  };
   /** Returns the number of bytes that deleted values have left allocated, and that new values can reuse. */
   countReusableBytes?(s: S): number;
   /** The admin command that reports a successful `Effects.probeDisk`. A host that can probe sets the option `probesDisk`. */

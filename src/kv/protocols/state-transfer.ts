@@ -1,7 +1,7 @@
 /** State transfer: a joining node copies all keys from a member in chunks while updates continue. */
-import type { Bytes, Key } from '../../base/operation.ts';
+import type { Bytes, Key, NodeId } from '../../base/operation.ts';
 import { ITEM_OVERHEAD_BYTES, getBatchBytes } from './batching.ts';
-import type { Config } from './machine.ts';
+import { type Config, type Effects, sendOnce } from './machine.ts';
 import { type ListedTable, type Listing, extendListing, keysAfter, newListing } from './listing.ts';
 
 /** The progress of a state transfer. */
@@ -70,6 +70,19 @@ export function nextChunk<I extends Item>(
 function countBytes({ value, updates = [] }: Item): number {
   const add = (sum: number, update: Item): number => sum + ITEM_OVERHEAD_BYTES + countBytes(update);
   return updates.reduce(add, value?.length ?? 0);
+}
+
+/**
+ * Sends a chunk unless a copy of it is in transit. The empty chunks that precede the first key all have the same cursor,
+ * but are no copies, because each one prompts the request that sorts more keys.
+ */
+export function sendChunk<M extends TransferChunk<unknown> & { readonly epoch: number }>(
+  out: Effects<M, never>,
+  to: NodeId,
+  chunk: M,
+): void {
+  if (chunk.next === chunk.cursor && !chunk.done) out.send(to, chunk, 0);
+  else sendOnce(out, to, chunk, `CHUNK ${chunk.epoch} ${JSON.stringify(chunk.cursor)}`);
 }
 
 /** Advances the transfer past a chunk that has been applied. */

@@ -1,14 +1,23 @@
 /**
  * A log in a directory. Groups of records are appended to one file, and each group is synced. A group that replaces the
- * log is written to a new file, which is synced and then renamed.
+ * log is written to a new file, which is synced and then renamed. During a compaction, groups are still appended to
+ * the old file, and are copied to the new one before it is renamed.
  */
 import { fdatasync, fsync } from 'node:fs';
 import { type FileHandle, open, readFile, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { UserError } from '../../base/user-error.ts';
 import { makeDirectory } from '../../history/make-directory.ts';
-import { encodeGroup, type LogContent, readLog } from './log-file.ts';
+import {
+  encodeGroup,
+  encodeSlices,
+  type LargeGroup,
+  type LogContent,
+  readLog,
+} from './log-file.ts';
+import { Pacer } from './pacer.ts';
 import type { LogGroup, LogRecords, ReplicaLog } from './replica-log.ts';
 
 /** Files are synced by descriptor, because the file handles of Yarn Plug'n'Play have no `sync` method. */
@@ -27,6 +36,10 @@ export type OpenFile = (path: string, truncate: boolean) => Promise<LogFile>;
 /** The name of the log file in the data directory. */
 export const LOG = 'log';
 const NEW_LOG = 'log.new';
+/** A large group is synced at this interval, because a sync of the old file may have to wait for its unsynced pages. */
+const SYNC_BYTES = 4 * 1024 * 1024;
+/** A compaction runs at full speed if nothing has been appended for this time. */
+const IDLE_MS = 100;
 
 export class FileLog implements ReplicaLog {
   readonly #dir: string;
@@ -34,6 +47,11 @@ export class FileLog implements ReplicaLog {
   readonly #syncsAtRecovery: boolean;
   #file: LogFile | undefined;
   #end = 0;
+  #appendedMs = -Infinity;
+  /** The groups that were appended during a compaction, and that the new file still lacks. */
+  #backlog: Buffer[] | undefined;
+  /** Settles when the last append, or the final step of a compaction, has ended. */
+  #lock: Promise<unknown> = Promise.resolve();
 
   /** Only the injected bug `unsynced-log` (A8) turns `syncsAtRecovery` off. */
   constructor(dir: string, openFile: OpenFile = openLogFile, syncsAtRecovery = true) {
@@ -62,29 +80,83 @@ export class FileLog implements ReplicaLog {
   }
 
   async append({ records, last }: LogGroup): Promise<void> {
-    const file = this.#file as LogFile;
     const bytes = encodeGroup(records, last);
-    await file.write(bytes, this.#end);
-    this.#end += bytes.length;
-    await file.sync();
+    await this.#exclusively(async () => {
+      const file = this.#file as LogFile;
+      await file.write(bytes, this.#end);
+      this.#end += bytes.length;
+      await file.sync();
+      this.#backlog?.push(bytes);
+      this.#appendedMs = performance.now();
+    });
   }
 
-  async replace({ records, last }: LogGroup): Promise<void> {
+  /** A large group may be written while others are appended, which then follow it. No other call may overlap it. */
+  async replace(group: LogGroup | LargeGroup): Promise<void> {
+    const backlog: Buffer[] = (this.#backlog = []);
     const path = join(this.#dir, NEW_LOG);
     const file = await this.#openFile(path, true);
-    const bytes = encodeGroup(records, last);
-    await file.write(bytes, 0);
-    await file.sync();
-    await rename(path, join(this.#dir, LOG));
-    await syncDirectory(this.#dir);
-    await this.#file?.close();
-    this.#file = file;
-    this.#end = bytes.length;
+    let end = await writeGroup(file, group, () => performance.now() - this.#appendedMs < IDLE_MS);
+    const copyBacklog = async (): Promise<void> => {
+      if (backlog.length === 0) return;
+      const bytes = Buffer.concat(backlog.splice(0));
+      await file.write(bytes, end);
+      end += bytes.length;
+      await file.sync();
+    };
+    // Appends wait only for the second copy, which is short.
+    await copyBacklog();
+    const oldFile = this.#file;
+    await this.#exclusively(async () => {
+      await copyBacklog();
+      await rename(path, join(this.#dir, LOG));
+      await syncDirectory(this.#dir);
+      this.#backlog = undefined;
+      this.#file = file;
+      this.#end = end;
+    });
+    await oldFile?.close();
+  }
+
+  /** After a failure, every later action fails too, because the contents of the disk are unknown. */
+  #exclusively(action: () => Promise<void>): Promise<unknown> {
+    return (this.#lock = this.#lock.then(action));
   }
 
   async close(): Promise<void> {
     await this.#file?.close();
   }
+}
+
+/** Writes and syncs the first group of a file, and returns its size. */
+async function writeGroup(
+  file: LogFile,
+  group: LogGroup | LargeGroup,
+  hasAppends: () => boolean,
+): Promise<number> {
+  if (!('first' in group)) {
+    const bytes = encodeGroup(group.records, group.last);
+    await file.write(bytes, 0);
+    await file.sync();
+    return bytes.length;
+  }
+  let size = 0;
+  let syncedSize = 0;
+  const pacer = new Pacer();
+  let startMs = performance.now();
+  for (const [bytes, at] of encodeSlices(group)) {
+    await file.write(bytes, at);
+    size += bytes.length;
+    if (size - syncedSize >= SYNC_BYTES) {
+      await file.sync();
+      syncedSize = size;
+    }
+    const pauseMs = hasAppends() ? pacer.charge(performance.now() - startMs) : 0;
+    if (pauseMs > 0) await sleep(pauseMs);
+    startMs = performance.now();
+  }
+  await file.sync();
+  return size;
 }
 
 async function readLogFile(path: string): Promise<{ content: LogContent; bytes: number }> {

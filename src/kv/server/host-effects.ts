@@ -116,9 +116,12 @@ export class HostEffects implements Effects<unknown, unknown> {
     return this.storage.append(this.#codec.record(record));
   }
 
-  checkpoint(records: readonly unknown[]): number {
+  checkpoint(records: readonly unknown[], isRedundant?: boolean): number {
     this.trace?.machine.checkpoint(records);
-    return this.storage.checkpoint(records.map((record) => copyBytes(this.#codec.record(record))));
+    const [first] = records.slice(0, 1).map((record) => this.#codec.recordHead(record));
+    const rest = records.slice(1).map((record) => copyBytes(this.#codec.record(record)));
+    if (first instanceof Uint8Array) return this.storage.checkpoint([first, ...rest]);
+    return this.storage.checkpoint(rest, first, isRedundant);
   }
 
   probeDisk(): void {

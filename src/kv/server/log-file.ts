@@ -7,9 +7,13 @@
  */
 import { crc32 } from 'node:zlib';
 import { Reader, Writer } from '../../base/bytes.ts';
+import type { LazyBytes } from '../codec/lazy-bytes.ts';
+import type { LogGroup } from './replica-log.ts';
 
 const MAGIC = 0x31_67_6c_48;
 const GROUP_HEADER_BYTES = 28;
+/** Encoding a slice takes less than a millisecond, for which requests must wait. */
+const SLICE_BYTES = 128 * 1024;
 
 /** Encodes records as one frame. `last` is the log position of the last record. */
 export function encodeGroup(records: readonly Uint8Array[], last: number): Buffer {
@@ -17,13 +21,61 @@ export function encodeGroup(records: readonly Uint8Array[], last: number): Buffe
   w.reserve(GROUP_HEADER_BYTES);
   for (const record of records) w.bytes(record);
   const bytes = Buffer.from(w.view());
-  bytes.writeUInt32LE(MAGIC, 0);
-  bytes.writeUInt32LE(bytes.length - GROUP_HEADER_BYTES, 4);
-  bytes.writeUInt32LE(crc32(bytes.subarray(GROUP_HEADER_BYTES)), 8);
-  bytes.writeUInt32LE(records.length, 12);
-  bytes.writeBigUInt64LE(BigInt(last), 16);
-  bytes.writeUInt32LE(crc32(bytes.subarray(0, 24)), 24);
+  const payload = bytes.subarray(GROUP_HEADER_BYTES);
+  writeHeader(bytes, { bytes: payload.length, crc: crc32(payload), count: records.length, last });
   return bytes;
+}
+
+/** A record whose bytes are `head` followed by `body`. */
+export interface LargeRecord {
+  readonly head: Uint8Array;
+  readonly body: LazyBytes;
+}
+
+/** A group whose first record is too large to encode at once. */
+export interface LargeGroup extends LogGroup {
+  readonly first: LargeRecord;
+}
+
+/** Encodes a frame in slices, each with its offset. The header comes last, because it holds their checksum. */
+export function* encodeSlices({
+  first,
+  records,
+  last,
+}: LargeGroup): Generator<[Buffer, number], void> {
+  let bytes = 0;
+  let crc = 0;
+  for (const slice of slicePayload(first, records)) {
+    yield [Buffer.from(slice.buffer, slice.byteOffset, slice.length), GROUP_HEADER_BYTES + bytes];
+    bytes += slice.length;
+    crc = crc32(slice, crc);
+  }
+  const header = Buffer.alloc(GROUP_HEADER_BYTES);
+  writeHeader(header, { bytes, crc, count: 1 + records.length, last });
+  yield [header, 0];
+}
+
+function* slicePayload(
+  { head, body }: LargeRecord,
+  records: readonly Uint8Array[],
+): Generator<Uint8Array, void> {
+  const before = new Writer();
+  before.uint(head.length + body.length);
+  before.raw(head);
+  yield before.view();
+  for (let at = 0; at < body.length; at += SLICE_BYTES) yield body.subarray(at, at + SLICE_BYTES);
+  const after = new Writer();
+  for (const record of records) after.bytes(record);
+  if (after.length > 0) yield after.view();
+}
+
+function writeHeader(frame: Buffer, { bytes, crc, count, last }: Header): void {
+  frame.writeUInt32LE(MAGIC, 0);
+  frame.writeUInt32LE(bytes, 4);
+  frame.writeUInt32LE(crc, 8);
+  frame.writeUInt32LE(count, 12);
+  frame.writeBigUInt64LE(BigInt(last), 16);
+  frame.writeUInt32LE(crc32(frame.subarray(0, 24)), 24);
 }
 
 export interface LogContent {

@@ -1,7 +1,9 @@
 /** Encodes and decodes a state machine's messages as link frames, and its records as log entries. */
 import { Reader, Writer } from '../../base/bytes.ts';
+import { HeadWriter } from '../codec/lazy-bytes.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import { beginFrame, endFrame } from '../../cluster/wire/frames.ts';
+import type { LargeRecord } from './log-file.ts';
 
 export class MachineCodec {
   readonly #protocol: Protocol;
@@ -40,6 +42,13 @@ export class MachineCodec {
     this.#record.reset();
     this.#protocol.records.encode(record, this.#record);
     return this.#record.view();
+  }
+
+  /** Encodes a record up to its lazy bytes. Returns all its bytes if it has none. */
+  recordHead(record: unknown): LargeRecord | Uint8Array {
+    const w = new HeadWriter();
+    this.#protocol.records.encode(record, w);
+    return w.body === undefined ? w.view() : { head: w.view(), body: w.body };
   }
 
   /** Decodes a record. Returns undefined if it is not valid for this protocol. */

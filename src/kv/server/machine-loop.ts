@@ -21,6 +21,7 @@ import { afterRead } from './after-read.ts';
 import { Alarm } from './alarm.ts';
 import type { ClientRequest } from './client-request.ts';
 import type { HostEffects } from './host-effects.ts';
+import { PacedQueue } from './pacer.ts';
 
 type MachineInput = Input<unknown, unknown>;
 export type QueuedInput = Exclude<MachineInput, { kind: 'request' }> | ClientRequest;
@@ -64,6 +65,10 @@ export class MachineLoop {
   readonly #onBatch = (): void => this.#processBatch();
   readonly #onAdmitted = (request: ClientRequest): void =>
     this.#push(request, this.#protocol.inPlace !== undefined);
+  readonly #transferInputs = new PacedQueue<MachineInput>(
+    (input) => this.#applyNow(input),
+    () => this.#protocol.transfer?.countUpdates(this.state) ?? 0,
+  );
   #incarnation = 0;
   /**
    * The time at the end of the previous batch, which the injected bug `cached-clock` (M34) uses instead of the current
@@ -112,6 +117,7 @@ export class MachineLoop {
   stop(): void {
     this.phase = 'stopped';
     this.#alarm.clear();
+    this.#transferInputs.clear();
   }
 
   /** Starts a trace in the middle of an incarnation. A node between incarnations starts its trace when it boots. */
@@ -153,6 +159,8 @@ export class MachineLoop {
   }
 
   enqueue(input: QueuedInput): void {
+    if (input.kind === 'message' && this.#isTransfer(input.message))
+      return this.#transferInputs.push(input);
     // A disconnection must not overtake its request.
     const isLate = input.kind === 'request' ? input.command.f !== 'get' : input.kind === 'gone';
     if (input.kind === 'gone') {
@@ -160,6 +168,20 @@ export class MachineLoop {
     } else if (isLate && !this.#effects.writeWindow.admit(input as ClientRequest))
       return this.wake();
     this.#push(input, isLate && this.#protocol.inPlace !== undefined);
+  }
+
+  #isTransfer(message: unknown): boolean {
+    const { kind } = message as { readonly kind: string };
+    return (
+      this.phase === 'running' && this.#protocol.transfer?.messageKinds.includes(kind) === true
+    );
+  }
+
+  /** The inputs that arrived earlier are applied first, because they may install the view to which this one belongs. */
+  #applyNow(input: MachineInput): void {
+    this.#applyAll();
+    if (this.phase === 'running') this.#apply(input, this.#readClock());
+    this.wake();
   }
 
   #push(input: QueuedInput, isLate: boolean): void {
@@ -175,6 +197,7 @@ export class MachineLoop {
     const isFromClient = ({ kind }: QueuedInput): boolean => kind === 'request' || kind === 'gone';
     this.#inputs = this.#inputs.filter(isFromClient);
     this.#lateInputs = this.#lateInputs.filter(isFromClient);
+    this.#transferInputs.clear();
   }
 
   /** Schedules the next batch for the event loop's check phase, after the sockets have been read. */

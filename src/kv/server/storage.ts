@@ -3,8 +3,11 @@
  * into the next, so at most one group is unsynced. A checkpoint replaces everything before it. A failed write is never
  * retried, because the contents of the disk are then unknown; the process exits instead.
  */
+import { concatBytes } from '../../base/memory.ts';
+import { toBytes } from '../codec/lazy-bytes.ts';
 import { FileLog, type OpenFile } from './file-log.ts';
-import type { ReplicaLog } from './replica-log.ts';
+import type { LargeRecord } from './log-file.ts';
+import type { LogGroup, ReplicaLog } from './replica-log.ts';
 
 export interface StorageOptions {
   /** Called when the log is durable up to `lsn`. */
@@ -19,14 +22,25 @@ export interface StorageOptions {
   readonly log?: ReplicaLog | undefined;
 }
 
+/** A checkpoint that has not been started yet. */
+interface Checkpoint {
+  /** Its first record, if that is too large to encode at once. */
+  readonly first: LargeRecord | undefined;
+  /** Its other records, and those that were appended since. */
+  readonly records: Buffer[];
+  /** Whether the old log stays in use while the checkpoint is written. */
+  readonly isBackground: boolean;
+}
+
 export class Storage {
   readonly #log: ReplicaLog;
   readonly #options: StorageOptions;
   #pending: Buffer[] = [];
   #last: number;
   #durable: number;
-  /** Whether the records that are waiting to be written start with a checkpoint, and therefore replace the log. */
-  #replacesLog = false;
+  #checkpoint: Checkpoint | undefined;
+  /** The checkpoint that is being written in the background. */
+  #compaction: Promise<void> | undefined;
   #busy: Promise<void> | undefined;
   #failed = false;
   syncs = 0;
@@ -59,14 +73,25 @@ export class Storage {
 
   /** Buffers a copy of a record and returns its position. Nothing is written until `flush`. */
   append(record: Uint8Array): number {
-    this.#pending.push(Buffer.from(record));
+    const copy = Buffer.from(record);
+    this.#pending.push(copy);
+    this.#checkpoint?.records.push(copy);
     return ++this.#last;
   }
 
-  /** Replaces everything appended so far with these records, and returns their position. */
-  checkpoint(records: Iterable<Uint8Array>): number {
-    this.#pending = Array.from(records, (record) => Buffer.from(record));
-    this.#replacesLog = true;
+  /**
+   * Replaces everything appended so far with `first` and `records`, and returns their position. A large checkpoint that
+   * is redundant (see `Effects.checkpoint`) is written in the background, or skipped if another is in progress.
+   */
+  checkpoint(records: Iterable<Uint8Array>, first?: LargeRecord, isRedundant = false): number {
+    const copies = Array.from(records, (record) => Buffer.from(record));
+    const isBackground = first !== undefined && isRedundant && this.#log instanceof FileLog;
+    if (isBackground && (this.#checkpoint !== undefined || this.#compaction !== undefined)) {
+      first.body.discard();
+    } else {
+      this.#checkpoint?.first?.body.discard();
+      this.#checkpoint = { first, records: copies, isBackground };
+    }
     return ++this.#last;
   }
 
@@ -78,11 +103,16 @@ export class Storage {
   async #startWriting(): Promise<void> {
     if (this.#failed) return;
     this.#busy = this.#writeGroups().catch((error: unknown) => {
-      this.#failed = true;
       this.#busy = undefined;
-      this.#options.onFailure(error as Error);
+      this.#fail(error);
     });
     await this.#busy;
+  }
+
+  #fail(error: unknown): void {
+    if (this.#failed) return;
+    this.#failed = true;
+    this.#options.onFailure(error as Error);
   }
 
   /** Writes and syncs a group, even an empty one, to trigger an injected disk fault. */
@@ -97,6 +127,7 @@ export class Storage {
   async reload(): Promise<readonly Uint8Array[]> {
     this.flush();
     await this.#busy;
+    await this.#compaction;
     return (await this.#log.read()).records;
   }
 
@@ -104,23 +135,49 @@ export class Storage {
   async close(): Promise<void> {
     this.flush();
     await this.#busy;
+    await this.#compaction;
     await this.#log.close();
   }
 
   async #writeGroups(): Promise<void> {
     do {
-      const replacesLog = this.#replacesLog;
+      const checkpoint = this.#checkpoint;
       const group = { records: this.#pending, last: this.#last };
-      this.#replacesLog = false;
+      this.#checkpoint = undefined;
       this.#pending = [];
       this.syncs++;
       // Groups must be written sequentially to preserve their order.
-      await (replacesLog ? this.#log.replace(group) : this.#log.append(group));
+      await (checkpoint === undefined
+        ? this.#log.append(group)
+        : this.#writeCheckpoint(checkpoint, group));
       if (group.last > this.#durable) {
         this.#durable = group.last;
         this.#options.onDurable(group.last);
       }
     } while (this.#durable < this.#last);
     this.#busy = undefined;
+  }
+
+  async #writeCheckpoint(checkpoint: Checkpoint, group: LogGroup): Promise<void> {
+    if (!checkpoint.isBackground) {
+      await this.#compaction;
+      return this.#replace(checkpoint, group.last);
+    }
+    const appended = this.#log.append(group);
+    this.#compaction = appended
+      .then(() => this.#replace(checkpoint, group.last))
+      .catch((error: unknown) => this.#fail(error))
+      .finally(() => (this.#compaction = undefined));
+    await appended;
+  }
+
+  #replace({ first, records }: Checkpoint, last: number): Promise<void> {
+    const log = this.#log;
+    if (first === undefined) return log.replace({ records, last });
+    if (log instanceof FileLog) return log.replace({ first, records, last });
+    return log.replace({
+      records: [concatBytes([first.head, toBytes(first.body)]), ...records],
+      last,
+    });
   }
 }

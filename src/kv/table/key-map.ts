@@ -16,99 +16,111 @@ export class KeyMap<V> {
   /** The number of entries whose value is not null. */
   present = 0;
   readonly #layout: RowLayout<V>;
-  #table: KeyTable;
+  protected table: KeyTable;
   /** The entries that were read while the table was small, and have not changed since. */
   readonly #cache = new Map<Key, V>();
 
   constructor(layout: RowLayout<V>, entries: Iterable<readonly [Key, V]> = []) {
     this.#layout = layout;
-    this.#table = new KeyTable(layout.fieldBytes);
+    this.table = new KeyTable(layout.fieldBytes);
     for (const [key, entry] of entries) this.set(key, entry);
   }
 
   get size(): number {
-    return this.#table.size;
+    return this.table.size;
   }
 
   get freeBytes(): number {
-    return this.#table.freeBytes;
+    return this.table.freeBytes;
   }
 
   get rowCount(): number {
-    return this.#table.rowCount;
+    return this.table.rowCount;
   }
 
   /** Returns the key in a row, or undefined if the row is free. */
   keyAt(row: number): Key | undefined {
-    return this.#table.name(row);
+    return this.table.name(row);
   }
 
   has(key: Key): boolean {
-    return this.#table.find(key) !== NO_ROW;
+    return this.table.find(key) !== NO_ROW;
   }
 
   get(key: Key): V | undefined {
     const isSmall = this.size <= MAX_CACHED_KEYS;
     const cached = isSmall ? this.#cache.get(key) : undefined;
     if (cached !== undefined) return cached;
-    const row = this.#table.find(key);
+    const row = this.table.find(key);
     if (row === NO_ROW) return undefined;
-    const entry = this.#layout.read(this.#table, row);
+    const entry = this.#layout.read(this.table, row);
     if (isSmall) this.#cache.set(key, entry);
     return entry;
   }
 
   /** Returns a key's value without copying it, or null if it has none. It is valid only until the next call or change. */
   borrowValue(key: KeyLike): BytesLike | null {
-    const row = this.#table.find(key);
-    return row === NO_ROW ? null : this.#table.borrowValue(row);
+    const row = this.table.find(key);
+    return row === NO_ROW ? null : this.table.borrowValue(row);
   }
 
   /** See `KeyTable.expect`. */
   expect(key: KeyView): void {
-    this.#table.expect(key);
+    this.table.expect(key);
   }
 
   prefetch(): void {
-    this.#table.prefetch();
+    this.table.prefetch();
   }
 
   set(key: Key, entry: V): void {
     this.#invalidate(key);
     const view = toView(key);
-    let row = this.#table.find(view);
-    if (row === NO_ROW) row = this.#table.add(view);
-    else if (this.#table.hasValue(row)) this.present--;
-    this.#layout.write(this.#table, row, entry);
-    if (this.#table.hasValue(row)) this.present++;
+    let row = this.table.find(view);
+    if (row === NO_ROW) row = this.table.add(view);
+    else this.#release(row);
+    this.#layout.write(this.table, row, entry);
+    if (this.table.hasValue(row)) this.present++;
+    this.afterWrite(row);
   }
 
   delete(key: Key): void {
     this.#invalidate(key);
-    const row = this.#table.find(key);
+    const row = this.table.find(key);
     if (row === NO_ROW) return;
-    if (this.#table.hasValue(row)) this.present--;
-    this.#table.delete(row);
+    this.#release(row);
+    this.table.delete(row);
   }
 
   clear(): void {
     this.present = 0;
     this.#cache.clear();
-    this.#table = new KeyTable(this.#layout.fieldBytes);
+    this.table = new KeyTable(this.#layout.fieldBytes);
   }
 
   keys(): Iterable<Key> {
-    return this.#table.keys();
+    return this.table.keys();
   }
 
   *[Symbol.iterator](): Generator<[Key, V], void> {
-    const table = this.#table;
+    const table = this.table;
     for (const row of table.rows()) yield [String(table.key(row)), this.#layout.read(table, row)];
   }
 
   /** A saved state holds the entries as a `Map`. */
   toJSON(): Map<Key, V> {
     return new Map(this);
+  }
+
+  /** Called before the entry in a row is overwritten or deleted. */
+  protected beforeChange(_row: number): void {}
+
+  /** Called after an entry has been added or overwritten. */
+  protected afterWrite(_row: number): void {}
+
+  #release(row: number): void {
+    if (this.table.hasValue(row)) this.present--;
+    this.beforeChange(row);
   }
 
   #invalidate(key: Key): void {

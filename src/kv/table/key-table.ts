@@ -237,6 +237,15 @@ export class KeyTable implements RowMatcher {
       : isSameKey(key, this.key(row, COMPARED_KEY));
   }
 
+  keyLength(row: number): number {
+    return this.int(row, KEY_LENGTH);
+  }
+
+  /** Returns −1 for a null value. */
+  valueLength(row: number): number {
+    return this.int(row, VALUE_LENGTH);
+  }
+
   hasValue(row: number): boolean {
     return this.int(row, VALUE_LENGTH) !== ABSENT;
   }

@@ -6,8 +6,7 @@
  * promoted and has asked its predecessor, or has become the head (CQ-16).
  */
 import type { Key, NodeId, NodeRef } from '../../../base/operation.ts';
-import { sendOnce } from '../machine.ts';
-import { advanceTransfer, nextChunk } from '../state-transfer.ts';
+import { advanceTransfer, nextChunk, sendChunk } from '../state-transfer.ts';
 import type { Chain } from './chain.ts';
 import type { CopiedKey, Copy, CopyRequest, Draft, DraftedKey } from './messages.ts';
 import { type Core, cleanVersion, newestVersion } from './state.ts';
@@ -61,7 +60,6 @@ export function onCopyRequest(s: Core, from: NodeRef, { epoch, cursor }: CopyReq
   const { chain } = s;
   if (chain?.full !== true) return;
   const request = { epoch, cursor, most: CHUNK_KEYS };
-  const name = `COPY ${epoch} ${JSON.stringify(cursor)}`;
   const isConfirmed = s.unconfirmed.size === 0;
   if (chain.tail === s.self.id && isConfirmed) {
     // The newest versions are sent even if they are dirty, because the previous tail may have committed them.
@@ -69,10 +67,10 @@ export function onCopyRequest(s: Core, from: NodeRef, { epoch, cursor }: CopyReq
       const { version, value } = newestVersion(s, key);
       return { key, version, value };
     });
-    sendOnce(s.out, from.id, { kind: 'COPY', epoch, ...chunk }, name);
+    sendChunk<Copy>(s.out, from.id, { kind: 'COPY', epoch, ...chunk });
   } else if (isConfirmed || !chain.view.full.some(({ id }) => id === from.id)) {
     const chunk = nextChunk(s, s.store, request, (key) => draftKey(s, key));
-    sendOnce(s.out, from.id, { kind: 'DRAFT', epoch, ...chunk }, name);
+    sendChunk<Draft>(s.out, from.id, { kind: 'DRAFT', epoch, ...chunk });
   }
 }
 
@@ -90,6 +88,7 @@ export function onCopy(s: Core, _from: NodeRef, m: Copy | Draft): void {
     if ('updates' in item) (chain?.full === true ? confirmKey : keepUnconfirmed)(s, item);
   }
   advanceTransfer(copying, m);
+  s.counters.chunksReceived++;
   copying.timeouts = 0;
   if (chain?.full === true && (m.done || s.unconfirmed.size === 0)) return endTransfer(s);
   if (!m.done) return requestChunk(s);

@@ -49,6 +49,10 @@ const COMMON = {
   bugs: CRAQ_BUGS,
   annotate: annotateEvent,
   explainViolation: (invariant: string) => CRAQ_EXPLANATIONS[invariant],
+  transfer: {
+    messageKinds: ['COPY_REQ', 'COPY', 'DRAFT'],
+    countUpdates: ({ core }: CraqState) => core.counters.versions,
+  },
   countReusableBytes: ({ core }: CraqState) => core.store.freeBytes,
   isKeyIdle: ({ core }: CraqState, key: KeyLike) => !core.dirty.has(String(key)),
   countValueBytes: ({ core }: CraqState, key: string) => cleanVersion(core, key).value?.length ?? 0,

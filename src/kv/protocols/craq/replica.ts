@@ -38,7 +38,9 @@ export const CRAQ_DATA: DataPathDefinition<Core, CraqMessage, CraqGhost> = {
       role,
       // The head is reported as the leader because writes stop when it fails.
       ...(chain && { leader: chain.head }),
-      ...(copying && { transfer: { keys: copying.keys, of: copying.of } }),
+      ...(copying && {
+        transfer: { keys: copying.keys, of: copying.of, progress: counters.chunksReceived },
+      }),
       keys: { V: store.size, dirty: dirty.size, all: store.size, present: store.present },
       facts: { place: role, ...(chain && { chain: chain.order.map(nodeName).join(' ') }) },
       counters: { ...counters },

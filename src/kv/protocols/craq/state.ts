@@ -108,7 +108,15 @@ export interface Core extends DataPath {
 
 export type CraqState<S = unknown> = Replica<Core, S>;
 
-const COUNTERS = ['reads', 'asked', 'updates', 'resends', 'dropped'] as const;
+const COUNTERS = [
+  'reads',
+  'asked',
+  'updates',
+  'resends',
+  'dropped',
+  'versions',
+  'chunksReceived',
+] as const;
 type Counter = (typeof COUNTERS)[number];
 
 /** The version of a key that has no clean version yet. */

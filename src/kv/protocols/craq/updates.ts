@@ -155,6 +155,7 @@ export function acceptUpdate(s: Core, key: Key, update: Update): void {
 function storeDirty(s: Core, key: Key, { version, value, by, result }: Update): void {
   const { chain } = s;
   if (chain === undefined) return;
+  s.counters.versions++;
   const pending = isLocal(s, by) ? s.updates.get(by.nth) : undefined;
   if (pending !== undefined) pending.placed = true;
   if (!s.store.has(key)) s.store.set(key, UNWRITTEN);

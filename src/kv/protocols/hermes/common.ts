@@ -38,6 +38,10 @@ export const COMMON = {
   annotate: annotateEvent,
   explainViolation,
   inPlace: IN_PLACE,
+  transfer: {
+    messageKinds: ['CHUNK_REQ', 'CHUNK'],
+    countUpdates: ({ core }: CoreHolder) => core.counters.commits + core.counters.adopted,
+  },
   countReusableBytes: (s: CoreHolder) => s.core.keys.freeBytes,
   isKeyIdle({ core }: CoreHolder, key: KeyLike): boolean {
     const keyRecord = core.keys.borrow(key);

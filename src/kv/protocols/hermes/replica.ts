@@ -43,7 +43,9 @@ export const HERMES_DATA: DataPathDefinition<Core, HermesMessage, HermesGhost> =
     const states = STATE_NAMES.map((name, i) => [name, census[i] as number]);
     return {
       role: installed === undefined ? 'none' : installed.full ? 'full' : 'shadow',
-      ...(transfer && { transfer: { keys: transfer.keys, of: transfer.of } }),
+      ...(transfer && {
+        transfer: { keys: transfer.keys, of: transfer.of, progress: counters.chunksReceived },
+      }),
       keys: { ...Object.fromEntries(states), all: keys.size, present },
       counters: { ...counters },
     };

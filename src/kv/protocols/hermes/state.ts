@@ -238,6 +238,7 @@ export const COUNTERS = [
   'replays',
   'helps',
   'chunks',
+  'chunksReceived',
   'doomed',
   'aborted',
   'retries',

@@ -8,8 +8,7 @@
  * acknowledgement.
  */
 import type { NodeRef } from '../../../base/operation.ts';
-import { sendOnce } from '../machine.ts';
-import { advanceTransfer, nextChunk } from '../state-transfer.ts';
+import { advanceTransfer, nextChunk, sendChunk } from '../state-transfer.ts';
 import type { GroupWrites } from './group-messages.ts';
 import type { Group } from './group-state.ts';
 import { adoptGroup, loadWrites } from './groups.ts';
@@ -79,7 +78,7 @@ export function onChunkRequest(
   });
   const groups = listGroups(open, chunk.items);
   const message: Chunk = { kind: 'CHUNK', epoch, ...chunk, ...(groups.length > 0 && { groups }) };
-  sendOnce(s.out, from.id, message, `CHUNK ${epoch} ${JSON.stringify(cursor)}`);
+  sendChunk<Chunk>(s.out, from.id, message);
 }
 
 /** G-5: a chunk with a part of an open group also carries the whole group. */
@@ -111,6 +110,7 @@ export function onChunk(s: Core, installed: InstalledView, from: NodeRef, m: Chu
     );
   for (const item of m.items) merge(s, item);
   advanceTransfer(transfer, m);
+  s.counters.chunksReceived++;
   if (!m.done) return requestChunk(s, installed, transfer);
   s.out.cancelTimer(TRANSFER_TIMER);
   s.hints.caughtUp();

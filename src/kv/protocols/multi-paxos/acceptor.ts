@@ -1,11 +1,12 @@
 /** The acceptor role: promising ballots and accepting values (PX-2, PX-3, PX-5, PX-7, PX-11). */
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
+import { discardBytes } from '../../codec/lazy-bytes.ts';
 import { getBatchBytes, takeBatch } from '../batching.ts';
 import { durableLsnFor } from '../rsm/log.ts';
 import { addPeer, newPeer, receiveChunk, electionTimeout } from '../rsm/replication.ts';
 import type { SnapshotChunk } from '../rsm/snapshots.ts';
 import { PRE_VOTE } from './ballot.ts';
-import { accept, commitTo, installSnapshot, buildSnapshot } from './log.ts';
+import { accept, commitTo, SNAPSHOT_FORMAT, installSnapshot, buildSnapshot } from './log.ts';
 import { isActiveVoter } from './members.ts';
 import type { Accept, Prepare, Promise } from './messages.ts';
 import { type PaxosState, emptyLeaderState } from './state.ts';
@@ -49,6 +50,7 @@ export function onPrepare(s: PaxosState, { id }: NodeRef, m: Prepare): void {
     // PX-11: a candidate that lacks a large snapshot must lose to a more current node, which sends it in chunks.
     if (spareBytes < 0 && isActiveVoter(s, s.config.self)) {
       s.seen = Math.max(s.seen, m.ballot);
+      if (whole.state !== null) discardBytes(whole.state.bytes);
       return;
     }
     promise(s, m.ballot);
@@ -118,5 +120,5 @@ function followLeader(s: PaxosState, id: NodeId): void {
 export function onSnapshotChunk(s: PaxosState, from: NodeRef, m: SnapshotChunk): void {
   if (m.term !== s.promised) return;
   followLeader(s, from.id);
-  receiveChunk(s, from.id, m, installSnapshot);
+  receiveChunk(s, from.id, m, SNAPSHOT_FORMAT, installSnapshot);
 }

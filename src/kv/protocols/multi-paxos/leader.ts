@@ -16,7 +16,7 @@ import {
   onChunkAck,
   sendMissing,
 } from '../rsm/replication.ts';
-import type { SnapshotChunkAck } from '../rsm/snapshots.ts';
+import { type SnapshotChunkAck, decodeSnapshot } from '../rsm/snapshots.ts';
 import {
   ELECTION,
   HEARTBEAT,
@@ -25,7 +25,7 @@ import {
   resetElectionTimer,
   stepDown,
 } from './acceptor.ts';
-import { accept, commitTo, installSnapshot, buildSnapshot } from './log.ts';
+import { accept, commitTo, SNAPSHOT_FORMAT, installSnapshot, buildSnapshot } from './log.ts';
 import {
   acceptedTo,
   hasActiveQuorum,
@@ -120,7 +120,10 @@ function onPromisePart(s: PaxosState, id: NodeId, m: Promise): void {
 /** PX-4: keeps, for each slot, the value accepted in the highest ballot, because it may have been chosen. */
 function mergePromise(s: PaxosState, { behind, entries, state }: Promise): void {
   const { bugs } = s.config;
-  if (state !== null && state.place.index > s.commit) installSnapshot(s, state.place, state.bytes);
+  if (state !== null && state.place.index > s.commit) {
+    const decoded = decodeSnapshot(state.bytes, SNAPSHOT_FORMAT);
+    if (decoded !== undefined) installSnapshot(s, state.place, decoded);
+  }
   for (const [i, entry] of entries.entries()) {
     const slot = behind + 1 + i;
     const bestEntry = s.found.get(slot);

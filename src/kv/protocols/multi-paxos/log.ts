@@ -4,6 +4,7 @@ import {
   type LogEntry,
   type EntryIdentifier,
   type LogPosition,
+  type SnapshotState,
   applyUpTo,
   compactionIndex,
   discardUpTo,
@@ -13,13 +14,15 @@ import {
   termAt,
 } from '../rsm/log.ts';
 import { MEMBERS } from '../rsm/members.ts';
+import { hasLaggingFollower } from '../rsm/replication.ts';
 import {
+  type CheckpointCause,
   type Snapshot,
+  type SnapshotFormat,
   encodeSnapshot,
-  decodeSnapshot,
   persistSnapshot,
 } from '../rsm/snapshots.ts';
-import { lastOldConfigSlot } from './members.ts';
+import { getWindow, lastOldConfigSlot } from './members.ts';
 import type { PaxosRecord } from './messages.ts';
 import type { PaxosState } from './state.ts';
 
@@ -46,12 +49,28 @@ export function commitTo(s: PaxosState, slot: number): void {
   const previousCommit = s.commit;
   applyUpTo(s, slot, s.promised, identifyByUpdate);
   if (s.changing > previousCommit) applyConfigChanges(s, previousCommit);
-  const compactedTo = compactionIndex(s);
+  const compactedTo = compactionIndex(s, hasLaggingFollower);
   if (compactedTo !== undefined) discardUpTo(s, compactedTo);
   // PX-10: after a restart, the node must not consult the old configuration about slots that it does not govern.
   const lastOldSlot = lastOldConfigSlot(s);
   if (compactedTo !== undefined || (previousCommit < lastOldSlot && slot >= lastOldSlot))
-    writeCheckpoint(s);
+    writeCheckpoint(s, 'compaction');
+}
+
+/**
+ * PX-10: recovers a configuration change whose snapshot had not reached the disk. A value is accepted only after all
+ * earlier slots match the leader's log, and is proposed only after the slot one window before it was chosen. This log
+ * therefore holds the chosen values of all slots but the last window.
+ */
+export function recoverConfiguration(s: PaxosState): void {
+  const chosen = lastIndex(s) - getWindow(s);
+  const lastSettledChange = chosen - getWindow(s) + 1;
+  const hasLostChange =
+    (s.commit < lastOldConfigSlot(s) && s.changed <= lastSettledChange) ||
+    s.entries.some(
+      ({ members }, i) => members !== undefined && s.base.index + i < lastSettledChange,
+    );
+  if (hasLostChange) commitTo(s, chosen);
 }
 
 /** PX-10: applies the configuration changes among the slots that were committed after `after`. */
@@ -66,13 +85,13 @@ function applyConfigChanges(s: PaxosState, after: number): void {
   }
 }
 
-function writeCheckpoint(s: PaxosState): void {
+function writeCheckpoint(s: PaxosState, cause: CheckpointCause): void {
   const promised = { kind: 'promised', ballot: s.promised } as const;
-  s.promiseLsn = persistSnapshot<PaxosRecord>(s, buildSnapshot(s), promised);
+  s.promiseLsn = persistSnapshot<PaxosRecord>(s, buildSnapshot(s), cause, promised);
 }
 
 /** Encodes the latest configuration change. */
-export const CHANGE = struct<Pick<PaxosState, 'before' | 'members' | 'changed'>>({
+const CHANGE = struct<Pick<PaxosState, 'before' | 'members' | 'changed'>>({
   before: MEMBERS,
   members: MEMBERS,
   changed: UINT,
@@ -80,17 +99,14 @@ export const CHANGE = struct<Pick<PaxosState, 'before' | 'members' | 'changed'>>
 
 /** Builds a snapshot of the current state, including the latest configuration change if there is one. */
 export function buildSnapshot(s: PaxosState): Snapshot {
-  return encodeSnapshot(s, (w) => {
-    if (s.changed > 0) CHANGE.write(w, s);
-  });
+  return encodeSnapshot(s, s.changed > 0 ? { writeTail: (w) => CHANGE.write(w, s) } : {});
 }
 
-/** Replaces the local state with a snapshot. Returns false if the bytes are not a valid snapshot. */
-export function installSnapshot(s: PaxosState, position: LogPosition, bytes: Uint8Array): boolean {
-  const state = decodeSnapshot(bytes, CHANGE.read);
-  if (state === undefined) return false;
+export const SNAPSHOT_FORMAT: SnapshotFormat = { readTail: CHANGE.read };
+
+/** Replaces the local state with a snapshot. */
+export function installSnapshot(s: PaxosState, position: LogPosition, state: SnapshotState): void {
   // Entries accepted after the snapshot are kept because they may have been chosen.
   adoptSnapshot(s, position, state, true);
-  writeCheckpoint(s);
-  return true;
+  writeCheckpoint(s, 'installation');
 }

@@ -28,7 +28,7 @@ import {
   startElection,
   becomeLeader,
 } from './leader.ts';
-import { CHANGE, identifyByUpdate } from './log.ts';
+import { SNAPSHOT_FORMAT, identifyByUpdate, recoverConfiguration } from './log.ts';
 import { configurationAt, getWindow } from './members.ts';
 import type { PaxosMessage, PaxosRecord } from './messages.ts';
 import { type PaxosState, newState } from './state.ts';
@@ -39,14 +39,17 @@ export const paxosMachine = logMachine<PaxosState, PaxosMessage, PaxosRecord>({
   replayRecord(s, record) {
     if (record.kind === 'promised') s.promised = record.ballot;
     else if (record.kind === 'base')
-      restoreSnapshot(s, record.place, decodeSnapshot(record.bytes, CHANGE.read));
+      restoreSnapshot(s, record.place, decodeSnapshot(record.bytes, SNAPSHOT_FORMAT));
     else {
       const { index, entry } = record;
       s.entries[index - s.base.index - 1] = entry;
       if (entry.members !== undefined) s.changing = Math.max(s.changing, index);
     }
   },
-  begin: resetElectionTimer,
+  begin(s) {
+    recoverConfiguration(s);
+    resetElectionTimer(s);
+  },
 
   clients: CLIENTS,
   changes: RECONFIGURATION,

@@ -4,7 +4,7 @@ import { lastIndex, durableLsnFor } from '../rsm/log.ts';
 import { truncateLog, appendBatch } from '../rsm/member-log.ts';
 import { receiveChunk, findConflict } from '../rsm/replication.ts';
 import type { SnapshotChunk } from '../rsm/snapshots.ts';
-import { commitTo, installSnapshot } from './log.ts';
+import { commitTo, SNAPSHOT_FORMAT, installSnapshot } from './log.ts';
 import type { AppendEntries } from './messages.ts';
 import { resetElectionTimer, enterTerm, becomeFollower } from './role.ts';
 import type { RaftState } from './state.ts';
@@ -43,6 +43,7 @@ export function onAppendEntries(s: RaftState, from: NodeRef, m: AppendEntries): 
 }
 
 export function onSnapshotChunk(s: RaftState, from: NodeRef, m: SnapshotChunk): void {
-  if (acceptLeader(s, from.id, m.term)) receiveChunk(s, from.id, m, installSnapshot);
+  if (acceptLeader(s, from.id, m.term))
+    receiveChunk(s, from.id, m, SNAPSHOT_FORMAT, installSnapshot);
   else s.out.send(from.id, { kind: 'PIECED', term: s.term, place: m.place, at: 0 }, s.voteLsn);
 }

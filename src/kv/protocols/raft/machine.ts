@@ -7,6 +7,7 @@ import { lastIndex, restoreSnapshot, termAt } from '../rsm/log.ts';
 import { logMachine } from '../rsm/machine.ts';
 import { recomputeMembers, isMajorityForEntry, membersAt, replayEntry } from '../rsm/member-log.ts';
 import { isVoter } from '../rsm/members.ts';
+import { decodeSnapshot } from '../rsm/snapshots.ts';
 import { RECONFIGURATION, completeLeadCommand, settleChange, sendTimeoutNow } from './changes.ts';
 import { CLIENTS, onConfirmed } from './clients.ts';
 import {
@@ -23,7 +24,7 @@ import {
   onHeartbeat,
   onSnapshotChunkAck,
 } from './leader.ts';
-import { decodeSnapshot } from './log.ts';
+import { SNAPSHOT_FORMAT } from './log.ts';
 import type { RaftMessage, RaftRecord } from './messages.ts';
 import { ELECTION, HEARTBEAT, resetElectionTimer } from './role.ts';
 import { type RaftState, newState } from './state.ts';
@@ -34,7 +35,7 @@ export const raftMachine = logMachine<RaftState, RaftMessage, RaftRecord>({
   replayRecord(s, record) {
     if (record.kind === 'vote') Object.assign(s, { term: record.term, vote: record.vote });
     else if (record.kind === 'entry') replayEntry(s, record);
-    else restoreSnapshot(s, record.place, decodeSnapshot(record.bytes));
+    else restoreSnapshot(s, record.place, decodeSnapshot(record.bytes, SNAPSHOT_FORMAT));
   },
   begin(s) {
     recomputeMembers(s);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { Reader, Writer } from '../../../base/bytes.ts';
+import { Reader } from '../../../base/bytes.ts';
 import { latin1Bytes, latin1Text } from '../../../base/encodings.ts';
 import type { Bytes, Result } from '../../../base/operation.ts';
 import {
@@ -10,7 +10,8 @@ import {
   newClientTable,
   toSessionCommand,
 } from './client-table.ts';
-import { newStore, readStore, writeStore } from './store.ts';
+import { toBytes } from '../../codec/lazy-bytes.ts';
+import { newStore, readStore, encodeStore } from './store.ts';
 
 /** Returns a table with one session, whose lease is two seconds, in front of a counter. */
 function fixture() {
@@ -100,11 +101,9 @@ test('a store keeps its table in a snapshot, and its format without one', () => 
   const { apply, tick, table } = fixture();
   tick();
   apply(2, 1);
-  const w = new Writer();
-  writeStore(w, newStore());
-  expect([...w.view()]).toEqual([0, 0, 0]);
-  expect(readStore(new Reader(w.view()))).not.toHaveProperty('clientTable');
-  w.reset();
-  writeStore(w, { ...newStore(), clientTable: table });
-  expect(readStore(new Reader(w.view())).clientTable).toEqual(table);
+  const withoutTable = toBytes(encodeStore(newStore()));
+  expect([...withoutTable]).toEqual([0, 0, 0]);
+  expect(readStore(new Reader(withoutTable))).not.toHaveProperty('clientTable');
+  const withTable = toBytes(encodeStore({ ...newStore(), clientTable: table }));
+  expect(readStore(new Reader(withTable)).clientTable).toEqual(table);
 });

@@ -1,6 +1,6 @@
 /** The log entries and records that log-based protocols share, with their text and binary formats. */
 import { type Codec, UINT } from '../../codec/codecs.ts';
-import { BYTES } from '../message-codec.ts';
+import { LAZY_BYTES } from '../../codec/lazy-bytes.ts';
 import { formatCommand } from './client-messages.ts';
 import type { EntryRecord, LogEntry, LogPosition } from './log.ts';
 import { MEMBERS, formatMembers } from './members.ts';
@@ -49,5 +49,5 @@ export const ENTRY: Codec<LogEntry> = {
 
 export const RECORD_CODECS = {
   entry: { index: UINT, entry: ENTRY },
-  base: { place: POSITION, bytes: BYTES },
+  base: { place: POSITION, bytes: LAZY_BYTES },
 };

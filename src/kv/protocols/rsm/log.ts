@@ -54,7 +54,9 @@ export interface ReplicatedLog extends ClientFacingState {
  */
 export const COMPACT_AFTER = 5_000;
 /** The number of entries retained after a snapshot, for lagging followers. */
-const RETAINED_ENTRIES = 1_000;
+export const RETAINED_ENTRIES = 1_000;
+/** A lagging follower postpones a compaction until the log is this many times as long. */
+const MAX_POSTPONEMENT = 4;
 /** The approximate memory of an entry, apart from its key and value. */
 const ENTRY_OVERHEAD_BYTES = 256;
 
@@ -134,13 +136,18 @@ export function durableLsnFor({ written, writing }: ReplicatedLog, index: number
 }
 
 /** Returns the index up to which the log should be compacted, or undefined if no snapshot is due. */
-export function compactionIndex(s: ReplicatedLog): number | undefined {
+export function compactionIndex<S extends ReplicatedLog>(
+  s: S,
+  hasLaggingFollower: (s: S) => boolean,
+): number | undefined {
   const entriesSinceSnapshot = s.commit - s.stored;
   const snapshotInterval = (s.config.options['compact'] as number | undefined) ?? COMPACT_AFTER;
   const maxBytes = getCompactBytes(s);
   const keysPerEntry = Number(s.config.options['compactRatio']) || 1;
+  const maxEntries = Math.max(snapshotInterval, s.store.values.size / keysPerEntry);
   const isLong =
-    entriesSinceSnapshot >= Math.max(snapshotInterval, s.store.values.size / keysPerEntry);
+    entriesSinceSnapshot >= maxEntries &&
+    (entriesSinceSnapshot >= MAX_POSTPONEMENT * maxEntries || !hasLaggingFollower(s));
   if (!isLong && (s.appliedBytes ?? 0) < maxBytes) return undefined;
   const oldest = Math.max(s.base.index, s.commit - Math.min(RETAINED_ENTRIES, snapshotInterval));
   let retainedBytes = 0;

@@ -31,7 +31,7 @@ import { type LogGhost, type LogRules, LOG_GHOST, logInvariants } from './invari
 import { lastIndex, onDurable } from './log.ts';
 import { type Members, allMembers, hasLostDisk } from './members.ts';
 import type { BootContext, LogState } from './state.ts';
-import { newValues } from './store.ts';
+import { Values } from './values.ts';
 
 type Tagged = { readonly kind: string };
 type RequestMessage = Forward | ReadIndexRequest | ReadIndexResponse;
@@ -111,17 +111,26 @@ export function logMachine<S extends LogState, M extends Tagged, R>(
       context.out = NO_EFFECTS;
     },
 
-    save: savePlain,
+    save(s) {
+      // A large snapshot follows the order of the rows, so a traced node must continue with the order that `load` creates.
+      const { values } = s.store;
+      if (values.rowCount > 1) s.store = { ...s.store, values: sortRows(values) };
+      return savePlain(s);
+    },
     load(bytes, config) {
       const s = loadPlain<S>(bytes, config);
       // A trace of an earlier revision begins with a state without arrivals.
       const { arrivals = [] } = s as Partial<S>;
-      return { ...s, arrivals, store: { ...s.store, values: newValues(s.store.values) } };
+      return { ...s, arrivals, store: { ...s.store, values: new Values(s.store.values) } };
     },
     status: (s) => buildStatus(protocol, s),
     ghost: LOG_GHOST,
     invariants: logInvariants(protocol),
   };
+}
+
+function sortRows(values: Values): Values {
+  return new Values([...values].toSorted(([a], [b]) => (a < b ? -1 : 1)));
 }
 
 function dispatch<S extends LogState, M extends Tagged, R>(
@@ -178,17 +187,28 @@ function buildStatus<S extends LogState, M, R>(
   const { self } = config;
   const members = protocol.members(s);
   const { role, facts, ...rest } = protocol.status(s, members);
+  const state = servingState(s, members);
+  const isCopying =
+    state === 'joining' || s.arriving !== null || s.pendingChange?.command.f === 'join';
   return {
     id: self,
     incarnation,
-    state: servingState(s, members),
+    state,
     role,
     epoch: members.epoch,
     members: allMembers(members).map((id) => ({ id, inc: id === self ? incarnation : 0 })),
     ...rest,
     leader,
+    ...(isCopying && { transfer: describeTransfer(s) }),
     keys: { V: store.values.size, all: store.values.size },
     facts: { ...facts, last: lastIndex(s) },
     counters: {},
   };
+}
+
+/** A follower catches up from a snapshot and then from the log, so both count as progress. */
+function describeTransfer(s: LogState): NonNullable<MachineStatus['transfer']> {
+  const decoder = s.arriving?.decoder;
+  const keys = (decoder ?? s.store).values.size;
+  return { keys, of: decoder?.keyCount ?? keys, progress: (s.receivedChunks ?? 0) + lastIndex(s) };
 }

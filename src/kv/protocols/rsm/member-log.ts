@@ -14,7 +14,7 @@ import {
   termAt,
 } from './log.ts';
 import { type Members, isMajority, isVoter } from './members.ts';
-import type { Batch } from './replication.ts';
+import { type Batch, type LeaderState, hasLaggingFollower } from './replication.ts';
 import type { Write } from './store.ts';
 
 export interface MemberLog extends ReplicatedLog {
@@ -23,12 +23,16 @@ export interface MemberLog extends ReplicatedLog {
   /** The latest configuration in the log, whether or not it is committed. */
   members: Members;
   changed: number;
+  /** The configuration that the latest one replaced, if it is known without searching the log. */
+  previous?: Pick<MemberLog, 'members' | 'changed'> | undefined;
 }
 
 /** Returns the configuration that was in effect at `index`. */
 export function membersAt(s: MemberLog, index: number): Members {
-  const { base, entries, baseMembers, members: latest, changed } = s;
+  const { base, entries, baseMembers, members: latest, changed, previous } = s;
   if (index >= changed) return latest;
+  // Every request asks while a change is uncommitted, and the log may have as many entries as the store has keys.
+  if (previous !== undefined && index >= previous.changed) return previous.members;
   for (let at = index - base.index - 1; at >= 0; at--) {
     const members = entries[at]?.members;
     if (members !== undefined) return members;
@@ -64,11 +68,12 @@ export function recomputeMembers(s: MemberLog): void {
   const position = s.entries.findLastIndex(({ members }) => members !== undefined);
   s.members = s.entries[position]?.members ?? s.baseMembers;
   s.changed = s.base.index + position + 1;
+  if (s.previous !== undefined) s.previous = undefined;
 }
 
 /** Discards old entries if a snapshot is due. Returns true if the caller must now persist the snapshot. */
-export function compact(s: MemberLog): boolean {
-  const index = compactionIndex(s);
+export function compact(s: MemberLog & LeaderState): boolean {
+  const index = compactionIndex(s, hasLaggingFollower);
   if (index === undefined) return false;
   s.baseMembers = membersAt(s, index);
   discardUpTo(s, index);
@@ -85,7 +90,9 @@ export function replayEntry(s: MemberLog, { index, entry }: EntryRecord): void {
 export function storeEntry(s: MemberLog, index: number, entry: LogEntry): void {
   if (index <= lastIndex(s)) truncateLog(s, index);
   pushEntry(s, entry, s.out.append({ kind: 'entry', index, entry } satisfies EntryRecord));
-  if (entry.members !== undefined) Object.assign(s, { members: entry.members, changed: index });
+  if (entry.members === undefined) return;
+  s.previous = { members: s.members, changed: s.changed };
+  Object.assign(s, { members: entry.members, changed: index });
 }
 
 /** Truncates the log, which also reverts any configuration that the removed entries introduced. */

@@ -9,6 +9,8 @@ import {
   type LogEntry,
   type ReplicatedLog,
   type LogPosition,
+  type SnapshotState,
+  RETAINED_ENTRIES,
   entriesBetween,
   lastIndex,
   positionAt,
@@ -21,9 +23,11 @@ import {
   type SnapshotChunk,
   type SnapshotChunkAck,
   type Snapshot,
+  type SnapshotFormat,
   applyChunkAck,
   nextSnapshotChunk,
   addChunk,
+  finishSnapshot,
 } from './snapshots.ts';
 
 /** The maximum number of unacknowledged append messages per follower. Entries that arrive meanwhile are batched. */
@@ -84,10 +88,21 @@ export function isResponsive({ config, peers, nowUs }: LeaderState, id: NodeId):
   return id === config.self || sinceResponseUs < (config.timing['electionUs'] as number);
 }
 
-interface LeaderState {
+export interface LeaderState {
   readonly config: Config;
   readonly peers: ReadonlyMap<NodeId, Peer>;
   readonly nowUs: number;
+}
+
+/**
+ * Returns whether a follower of a large store is still catching up. A compaction would make it start over with another
+ * snapshot, and under a steady load it might never finish.
+ */
+export function hasLaggingFollower(s: ReplicatedLog & LeaderState): boolean {
+  if (!s.store.values.isLarge) return false;
+  for (const [id, { match }] of s.peers)
+    if (match + RETAINED_ENTRIES < s.commit && isResponsive(s, id)) return true;
+  return false;
 }
 
 /** The entries that follow a log position. */
@@ -246,22 +261,33 @@ export function onChunkAck(peer: Peer, m: SnapshotChunkAck): 'done' | 'next' | '
   return progress;
 }
 
-/** Handles a snapshot chunk. `install` receives the complete snapshot and returns false if it is invalid. */
-export function receiveChunk<S extends ReplicatedLog & { arriving: IncomingSnapshot | null }>(
+/** The state with which a follower receives snapshots. */
+export interface SnapshotReceiver {
+  arriving: IncomingSnapshot | null;
+  /** The number of chunks that this incarnation has accepted. It is absent until the first one. */
+  receivedChunks?: number;
+}
+
+/** Handles a snapshot chunk. `install` receives the complete snapshot if it is valid. */
+export function receiveChunk<S extends ReplicatedLog & SnapshotReceiver>(
   s: S,
   from: NodeId,
   m: SnapshotChunk,
-  install: (s: S, position: LogPosition, bytes: Uint8Array) => boolean,
+  format: SnapshotFormat,
+  install: (s: S, position: LogPosition, state: SnapshotState) => void,
 ): void {
   const { place: position, of, term } = m;
   const acknowledge = (at: number, after: number): void =>
     s.out.send(from, { kind: 'PIECED', term, place: position, at }, after);
   // A committed entry may not be durable here yet, and the leader never resends what was acknowledged.
   if (position.index <= s.commit) return acknowledge(of, durableLsnFor(s, position.index));
-  const { arriving, whole } = addChunk(s.arriving, m);
-  s.arriving = arriving;
-  if (whole === undefined) return acknowledge(arriving.at, 0);
+  const previousAt = s.arriving?.at;
+  const arriving = (s.arriving = addChunk(s.arriving, m, format));
+  if (arriving.at > 0 && arriving.at !== previousAt) s.receivedChunks = (s.receivedChunks ?? 0) + 1;
+  if (arriving.at < of) return acknowledge(arriving.at, 0);
   s.arriving = null;
-  if (install(s, position, whole)) acknowledge(of, durableLsnFor(s, position.index));
-  else acknowledge(0, 0);
+  const state = finishSnapshot(arriving, format);
+  if (state === undefined) return acknowledge(0, 0);
+  install(s, position, state);
+  acknowledge(of, durableLsnFor(s, position.index));
 }

@@ -1,8 +1,8 @@
 /** Snapshots, and their transfer in chunks to followers that need compacted entries. */
-import { concatBytes, copyBytes } from '../../../base/memory.ts';
-import { Reader, Writer } from '../../../base/bytes.ts';
+import { Reader } from '../../../base/bytes.ts';
 import { readWhole } from '../../codec/compound.ts';
 import { type Codec, UINT, struct } from '../../codec/codecs.ts';
+import { type LazyBytes, LAZY_BYTES, toBytes } from '../../codec/lazy-bytes.ts';
 import { BYTES } from '../message-codec.ts';
 import {
   type EntryRecord,
@@ -13,7 +13,8 @@ import {
   lastIndex,
   positionAt,
 } from './log.ts';
-import { readStore, writeStore } from './store.ts';
+import { SnapshotDecoder } from './snapshot-decoder.ts';
+import { type StoreFrame, encodeStore, readStore } from './store.ts';
 
 /** The number of snapshot bytes per message. */
 const CHUNK_BYTES = 64 * 1024;
@@ -21,7 +22,7 @@ const CHUNK_BYTES = 64 * 1024;
 /** The encoded state after all entries up to a log position. */
 export interface Snapshot {
   readonly place: LogPosition;
-  readonly bytes: Uint8Array;
+  readonly bytes: Uint8Array | LazyBytes;
 }
 
 export const POSITION: Codec<LogPosition> = {
@@ -31,29 +32,37 @@ export const POSITION: Codec<LogPosition> = {
   },
   read: (r) => ({ index: r.uint(), term: r.uint() }),
 };
-export const SNAPSHOT = struct<Snapshot>({ place: POSITION, bytes: BYTES });
+export const SNAPSHOT = struct<Snapshot>({ place: POSITION, bytes: LAZY_BYTES });
 
-/** Builds a snapshot of the store, followed by whatever `writeExtra` writes. */
-export function encodeSnapshot(s: ReplicatedLog, writeExtra: (w: Writer) => void): Snapshot {
-  const w = new Writer();
-  writeStore(w, s.store, s.config.machine);
-  writeExtra(w);
-  return { place: positionAt(s, s.commit), bytes: copyBytes(w.view()) };
+/** Builds a snapshot of the applied state. Later updates do not affect it. */
+export function encodeSnapshot(s: ReplicatedLog, frame: StoreFrame): Snapshot {
+  return { place: positionAt(s, s.commit), bytes: encodeStore(s.store, s.config.machine, frame) };
 }
 
-/** Decodes the output of `encodeSnapshot`. Returns undefined if the bytes are invalid. */
+/** Reads the fields that a protocol stores before and after the store, as properties of its state. */
+export interface SnapshotFormat {
+  readonly readHead?: (r: Reader) => object;
+  /** It is called only if bytes remain. */
+  readonly readTail?: (r: Reader) => object;
+}
+
+/** Decodes the output of `encodeSnapshot` at once. Returns undefined if the bytes are invalid. */
 export function decodeSnapshot(
-  bytes: Uint8Array,
-  writeExtra: (r: Reader) => object,
+  bytes: Snapshot['bytes'],
+  { readHead, readTail }: SnapshotFormat,
 ): SnapshotState | undefined {
-  return readWhole(new Reader(bytes), (r) => {
+  return readWhole(new Reader(toBytes(bytes)), (r) => {
+    const head = readHead?.(r);
     const store = readStore(r);
-    return { store, more: r.done() ? {} : writeExtra(r) };
+    return { store, more: { ...head, ...(!r.done() && readTail?.(r)) } };
   });
 }
 
 /** The persistent record of a snapshot, which replaces all earlier records. */
 export type SnapshotRecord = Snapshot & { readonly kind: 'base' };
+
+/** A compaction only shortens the log on disk, whereas a received snapshot holds updates that the log lacks. */
+export type CheckpointCause = 'compaction' | 'installation';
 
 /**
  * Replaces the log on disk with the snapshot, the node's vote or promise records, and the uncommitted entries. Returns
@@ -62,6 +71,7 @@ export type SnapshotRecord = Snapshot & { readonly kind: 'base' };
 export function persistSnapshot<R>(
   s: ReplicatedLog,
   state: Snapshot,
+  cause: CheckpointCause,
   ...promised: readonly R[]
 ): number {
   const { commit } = s;
@@ -69,7 +79,8 @@ export function persistSnapshot<R>(
   const uncommitted = entriesBetween(s, commit, last).map((entry, i): EntryRecord => {
     return { kind: 'entry', index: commit + 1 + i, entry };
   });
-  const lsn = s.out.checkpoint([{ kind: 'base', ...state }, ...promised, ...uncommitted]);
+  const records = [{ kind: 'base', ...state }, ...promised, ...uncommitted];
+  const lsn = s.out.checkpoint(records, cause === 'compaction');
   s.stored = commit;
   s.writing.push([lsn, lastIndex(s)]);
   return lsn;
@@ -81,8 +92,11 @@ export type OutgoingSnapshot = Snapshot & { at: number };
 /** A partially received snapshot. */
 export interface IncomingSnapshot {
   readonly place: LogPosition;
-  readonly parts: readonly Uint8Array[];
-  readonly at: number;
+  /** Two leaders may order the keys of the same snapshot differently, so their chunks must not be mixed. */
+  readonly term: number;
+  readonly parts: Uint8Array[];
+  at: number;
+  decoder?: SnapshotDecoder;
 }
 
 /** A chunk of a snapshot. `of` is the total size in bytes. */
@@ -127,16 +141,31 @@ export function applyChunkAck(
   return 'next';
 }
 
-/** Adds a chunk to a partial snapshot. `whole` is set once the snapshot is complete. */
+/** Adds a chunk to a partial snapshot, or starts another one. It ignores a chunk that is out of order. */
 export function addChunk(
   before: IncomingSnapshot | null,
-  { place, at, of, bytes }: SnapshotChunk,
-): { readonly arriving: IncomingSnapshot; readonly whole?: Uint8Array } {
-  const partialSnapshot =
-    before !== null && isSame(before.place, place) ? before : { place, parts: [], at: 0 };
-  if (at !== partialSnapshot.at) return { arriving: partialSnapshot };
-  const arriving = { place, parts: [...partialSnapshot.parts, bytes], at: at + bytes.length };
-  return arriving.at < of ? { arriving } : { arriving, whole: concatBytes(arriving.parts) };
+  { place, term, at, bytes }: SnapshotChunk,
+  { readHead }: SnapshotFormat,
+): IncomingSnapshot {
+  const isContinued = before?.term === term && isSame(before.place, place);
+  const arriving: IncomingSnapshot = isContinued ? before : { place, term, parts: [], at: 0 };
+  if (at !== arriving.at) return arriving;
+  arriving.parts.push(bytes);
+  arriving.at += bytes.length;
+  const decoder = (arriving.decoder ??= new SnapshotDecoder());
+  for (const part of arriving.parts.slice(decoder.chunkCount)) decoder.add(part, readHead);
+  return arriving;
+}
+
+/** Completes the decoding of a snapshot whose chunks have all arrived. Returns undefined if it is invalid. */
+export function finishSnapshot(
+  { decoder }: IncomingSnapshot,
+  format: SnapshotFormat,
+): SnapshotState | undefined {
+  const rest = decoder?.finish();
+  const state = rest && decodeSnapshot(rest, format);
+  if (state === undefined || decoder === undefined || decoder.keyCount === 0) return state;
+  return { ...state, store: { ...state.store, values: decoder.values } };
 }
 
 function isSame(a: LogPosition, b: LogPosition): boolean {

@@ -2,14 +2,12 @@
 import type { ReconfigurableState } from './reconfiguration.ts';
 import { type StepContext, newPendingRequests } from './clients.ts';
 import { initialMembers } from './members.ts';
-import type { Rounds } from './replication.ts';
-import type { IncomingSnapshot } from './snapshots.ts';
+import type { Rounds, SnapshotReceiver } from './replication.ts';
 import { newStore } from './store.ts';
 
-export interface LogState extends ReconfigurableState, Rounds {
+export interface LogState extends ReconfigurableState, Rounds, SnapshotReceiver {
   /** The index up to which the log is known to match the current leader's. */
   agreed: number;
-  arriving: IncomingSnapshot | null;
 }
 
 /** The values with which an incarnation starts. */

@@ -3,11 +3,12 @@
  * that appears twice in the log is applied once, and the same log yields the same state on every replica. The rule
  * numbers (RS-2, RS-4) refer to docs/store/raft.md.
  */
-import type { Reader, Writer } from '../../../base/bytes.ts';
+import { type Reader, Writer } from '../../../base/bytes.ts';
+import { concatBytes } from '../../../base/memory.ts';
 import { readCommand, writeCommand } from '../../codec/command-codec.ts';
 import { type Codec, LATIN1, UINT, list, map, mapLike, struct } from '../../codec/codecs.ts';
-import type { Bytes, Command, Key, NodeId, NodeRef, Result } from '../../../base/operation.ts';
-import { KeyMap, type RowLayout } from '../../table/key-map.ts';
+import type { LazyBytes } from '../../codec/lazy-bytes.ts';
+import type { Bytes, Command, NodeId, NodeRef, Result } from '../../../base/operation.ts';
 import { evaluate } from '../evaluate.ts';
 import type { ByteMachine, Config } from '../machine.ts';
 import { BYTES } from '../message-codec.ts';
@@ -18,6 +19,7 @@ import {
   applySessionRequest,
   newClientTable,
 } from './client-table.ts';
+import { Values } from './values.ts';
 
 /** The maximum length of a value that an append may produce. */
 const MAX_VALUE_BYTES = 64 * 1024 * 1024;
@@ -42,7 +44,7 @@ interface Session {
 }
 
 export interface Store {
-  readonly values: KeyMap<Bytes>;
+  readonly values: Values;
   readonly sessions: Map<NodeId, Session>;
   /**
    * The serialized state of a user-defined state machine, which is held from decoding a snapshot until restoring it and
@@ -53,18 +55,8 @@ export interface Store {
   clientTable?: ClientTable;
 }
 
-const LAYOUT: RowLayout<Bytes> = {
-  fieldBytes: 0,
-  read: (table, row) => table.value(row) as Bytes,
-  write: (table, row, value) => table.setValue(row, value),
-};
-
-export function newValues(entries?: Iterable<readonly [Key, Bytes]>): KeyMap<Bytes> {
-  return new KeyMap(LAYOUT, entries);
-}
-
 export function newStore(): Store {
-  return { values: newValues(), sessions: new Map(), state: null };
+  return { values: new Values(), sessions: new Map(), state: null };
 }
 
 /**
@@ -161,31 +153,52 @@ function isFinished(
   return incarnation < inc || (incarnation === inc && (id <= done || appliedIds.includes(id)));
 }
 
-const STORE = struct<Pick<Store, 'values' | 'sessions'>>({
-  values: mapLike(LATIN1, BYTES, newValues),
-  sessions: map(UINT, struct<Session>({ inc: UINT, done: UINT, carriedOut: list(UINT) })),
-});
+const SESSIONS = map(UINT, struct<Session>({ inc: UINT, done: UINT, carriedOut: list(UINT) }));
+const VALUES = mapLike(LATIN1, BYTES, (entries) => new Values(entries));
 
 /**
  * The prefix of a store that has a client table. Any other store begins with its number of keys, which is never this
  * large. Snapshots without a table thus keep their format, and versions that predate the table reject those with one.
  */
-const CLIENT_TABLE_MARKER = Number.MAX_SAFE_INTEGER;
+export const CLIENT_TABLE_MARKER = Number.MAX_SAFE_INTEGER;
 
-export function writeStore(w: Writer, store: Store, machine?: ByteMachine): void {
-  if (store.clientTable !== undefined) {
-    w.uint(CLIENT_TABLE_MARKER);
-    CLIENT_TABLE.write(w, store.clientTable);
+/** The fields that a protocol stores before and after the store. */
+export interface StoreFrame {
+  readonly writeHead?: (w: Writer) => void;
+  readonly writeTail?: (w: Writer) => void;
+}
+
+/** Encodes the store. The keys of a small one are sorted, and those of a large one are encoded only when they are read. */
+export function encodeStore(
+  { values, sessions, clientTable }: Store,
+  machine?: ByteMachine,
+  { writeHead, writeTail }: StoreFrame = {},
+): Uint8Array | LazyBytes {
+  const head = new Writer();
+  writeHead?.(head);
+  if (clientTable !== undefined) {
+    head.uint(CLIENT_TABLE_MARKER);
+    CLIENT_TABLE.write(head, clientTable);
   }
-  STORE.write(w, store);
-  w.maybeBytes(machine?.snapshot() ?? null);
+  const tail = new Writer();
+  SESSIONS.write(tail, sessions);
+  tail.maybeBytes(machine?.snapshot() ?? null);
+  writeTail?.(tail);
+  if (values.isLarge) {
+    head.uint(values.size);
+    return values.encodeLazily(head.view(), tail.view());
+  }
+  VALUES.write(head, values);
+  return concatBytes([head.view(), tail.view()]);
 }
 
 export function readStore(r: Reader): Store {
   const start = r.at;
   const clientTable = r.uint() === CLIENT_TABLE_MARKER ? CLIENT_TABLE.read(r) : undefined;
   if (clientTable === undefined) r.at = start;
-  return { ...STORE.read(r), state: r.maybeCopiedBytes(), ...(clientTable && { clientTable }) };
+  const values = VALUES.read(r);
+  const sessions = SESSIONS.read(r);
+  return { values, sessions, state: r.maybeCopiedBytes(), ...(clientTable && { clientTable }) };
 }
 
 export const WRITE: Codec<Write> = {

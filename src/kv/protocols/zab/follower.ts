@@ -4,7 +4,7 @@ import { lastIndex, positionAt, durableLsnFor } from '../rsm/log.ts';
 import { appendBatch } from '../rsm/member-log.ts';
 import { receiveChunk, findConflict } from '../rsm/replication.ts';
 import type { SnapshotChunk } from '../rsm/snapshots.ts';
-import { commitTo, installSnapshot } from './log.ts';
+import { commitTo, SNAPSHOT_FORMAT, installSnapshot } from './log.ts';
 import { abandonLeader } from './election.ts';
 import type { NewEpoch, NewLeader, Propose, Session } from './messages.ts';
 import type { ZabState } from './state.ts';
@@ -105,5 +105,5 @@ export function onPropose(s: ZabState, from: NodeRef, m: Propose): void {
 export function onSnapshotChunk(s: ZabState, from: NodeRef, m: SnapshotChunk): void {
   if (s.role !== 'following' || s.prospectiveLeader !== from.id || m.term !== s.promised) return;
   s.heardUs = s.nowUs;
-  receiveChunk(s, from.id, m, installSnapshot);
+  receiveChunk(s, from.id, m, SNAPSHOT_FORMAT, installSnapshot);
 }

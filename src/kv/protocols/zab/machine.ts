@@ -37,7 +37,7 @@ import {
   onProspectiveFollower,
   shouldSupport,
 } from './election.ts';
-import { BASE_MEMBERS } from './log.ts';
+import { SNAPSHOT_FORMAT } from './log.ts';
 import type { ZabMessage, ZabRecord } from './messages.ts';
 import { type ZabState, newState } from './state.ts';
 
@@ -47,7 +47,7 @@ export const zabMachine = logMachine<ZabState, ZabMessage, ZabRecord>({
   replayRecord(s, record) {
     if (record.kind === 'entry') replayEntry(s, record);
     else if (record.kind === 'base')
-      restoreSnapshot(s, record.place, decodeSnapshot(record.bytes, BASE_MEMBERS.read));
+      restoreSnapshot(s, record.place, decodeSnapshot(record.bytes, SNAPSHOT_FORMAT));
     else s[record.kind] = record.epoch;
   },
   begin(s) {
