@@ -1,4 +1,4 @@
-/** Starts and measures the servers of `resp.ts`, `sweeps.ts` and `rolling-upgrade.ts`. */
+/** Starts and measures the servers of `resp.ts`, `sweeps.ts`, `large-store.ts` and `rolling-upgrade.ts`. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -44,7 +44,7 @@ export class Servers implements AsyncDisposable {
         '--id',
         String(i + 1),
         '--data',
-        join(this.#dir, String(port)),
+        this.dataDirectory(port),
         '--listen',
         `${HOST}:${port}`,
         '--peer-listen',
@@ -55,6 +55,29 @@ export class Servers implements AsyncDisposable {
         ...flags,
       ];
     });
+  }
+
+  dataDirectory(port: number): string {
+    return join(this.#dir, String(port));
+  }
+
+  /** Starts a fourth replica with the build and the flags of the first, and returns its client port. It has yet to join. */
+  async addReplica({ ports }: Server): Promise<number> {
+    const [port, peerPort] = (await freePorts(HOST, 2)) as [number, number];
+    const members = ports.map((one) => (this.#children.get(one) as ChildProcess).spawnargs);
+    const peers = members.map((args, i) => `${i + 1}=${args[args.indexOf('--peer-listen') + 1]}`);
+    const replaced: Readonly<Record<string, string>> = {
+      '--id': String(REPLICAS + 1),
+      '--data': this.dataDirectory(port),
+      '--listen': `${HOST}:${port}`,
+      '--peer-listen': `${HOST}:${peerPort}`,
+      '--peers': peers.join(','),
+    };
+    const args = (members[0] as string[])
+      .map((arg, i, all) => replaced[all[i - 1] ?? ''] ?? arg)
+      .filter((arg, i) => i > 0 && arg !== '--bootstrap');
+    await this.#start(process.execPath, [...args, '--acceptors', '1,2,3'], port);
+    return port;
   }
 
   /** Stops the replicas with these client ports, and then restarts them from the build of this checkout. */

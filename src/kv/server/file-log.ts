@@ -94,8 +94,16 @@ export class FileLog implements ReplicaLog {
   /** A large group may be written while others are appended, which then follow it. No other call may overlap it. */
   async replace(group: LogGroup | LargeGroup): Promise<void> {
     const backlog: Buffer[] = (this.#backlog = []);
-    const path = join(this.#dir, NEW_LOG);
-    const file = await this.#openFile(path, true);
+    const oldFile = this.#file;
+    const file = await this.#openFile(join(this.#dir, NEW_LOG), true);
+    try {
+      await this.#switchTo(file, group, backlog);
+    } finally {
+      await (this.#file === file ? oldFile : file)?.close();
+    }
+  }
+
+  async #switchTo(file: LogFile, group: LogGroup | LargeGroup, backlog: Buffer[]): Promise<void> {
     let end = await writeGroup(file, group, () => performance.now() - this.#appendedMs < IDLE_MS);
     const copyBacklog = async (): Promise<void> => {
       if (backlog.length === 0) return;
@@ -106,16 +114,14 @@ export class FileLog implements ReplicaLog {
     };
     // Appends wait only for the second copy, which is short.
     await copyBacklog();
-    const oldFile = this.#file;
     await this.#exclusively(async () => {
       await copyBacklog();
-      await rename(path, join(this.#dir, LOG));
+      await rename(join(this.#dir, NEW_LOG), join(this.#dir, LOG));
       await syncDirectory(this.#dir);
       this.#backlog = undefined;
       this.#file = file;
       this.#end = end;
     });
-    await oldFile?.close();
   }
 
   /** After a failure, every later action fails too, because the contents of the disk are unknown. */

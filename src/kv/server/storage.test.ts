@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
-import { encodeGroup, readLog } from './log-file.ts';
-import type { LogFile } from './file-log.ts';
+import { type LargeRecord, encodeGroup, readLog } from './log-file.ts';
+import { type LogFile, type OpenFile, openLogFile } from './file-log.ts';
 import { Storage } from './storage.ts';
 
 let dir: string;
@@ -122,6 +122,98 @@ describe('checkpoints', () => {
     storage.checkpoint([]);
     await storage.close();
     expect(await read()).toMatchObject({ records: [], last: 2 });
+  });
+});
+
+describe('a large checkpoint', () => {
+  const BODY = Buffer.from('0123456789'.repeat(100_000));
+  const RECORD = `head${String(BODY)}`;
+
+  /** Opens a log in which each write to the new file waits until the test lets it proceed. */
+  async function openGated() {
+    const seen = { largestRead: 0, discarded: 0, blockedWrites: 0 };
+    const gate = Promise.withResolvers<void>();
+    const openFile: OpenFile = async (path, isNew) => {
+      const file = await openLogFile(path, isNew);
+      const write: LogFile['write'] = async (bytes, at) => {
+        if (isNew && at > 0) {
+          seen.blockedWrites++;
+          await gate.promise;
+        }
+        await file.write(bytes, at);
+      };
+      return { ...file, write };
+    };
+    const first: LargeRecord = {
+      head: Buffer.from('head'),
+      body: {
+        length: BODY.length,
+        subarray(start, end) {
+          seen.largestRead = Math.max(seen.largestRead, end - start);
+          return BODY.subarray(start, end);
+        },
+        discard: () => void seen.discarded++,
+      },
+    };
+    const failures: string[] = [];
+    const onFailure = (error: Error): void => void failures.push(error.message);
+    const { storage } = await Storage.open(dir, { ...ignore, onFailure, openFile });
+    const append = async (record: string): Promise<void> => {
+      const lsn = storage.append(Buffer.from(record));
+      storage.flush();
+      while (storage.durableLsn < lsn) await turn();
+    };
+    return { storage, first, seen, gate, append, failures };
+  }
+
+  const readDisk = async (): Promise<string[]> =>
+    readLog(await readFile(log())).records.map((record) => String(record).replace(RECORD, 'large'));
+
+  test('that is redundant is written in slices, while appends become durable in the old log', async () => {
+    const { storage, first, seen, gate, append } = await openGated();
+    storage.append(Buffer.from('a'));
+    storage.checkpoint([Buffer.from('A')], first, true);
+    await append('b');
+    await append('c');
+    storage.checkpoint([Buffer.from('skipped')], first, true);
+    await append('d');
+    expect(await readDisk()).toEqual(['a', 'b', 'c', 'd']);
+    gate.resolve();
+    const later: string[] = [];
+    while ((await readDisk())[0] === 'a') await append(String(later.push(`${later.length + 1}`)));
+    await append('e');
+    await storage.close();
+    expect(await readDisk()).toEqual(['large', 'A', 'b', 'c', 'd', ...later, 'e']);
+    expect(await read()).toMatchObject({ last: storage.lastLsn, cutBytes: 0 });
+    expect(seen.discarded).toBe(1);
+    expect(seen.largestRead).toBeLessThan(BODY.length / 4);
+  });
+
+  test('that is not redundant delays later records, and follows a compaction in progress', async () => {
+    const { storage, first, seen, gate, append } = await openGated();
+    await append('a');
+    storage.checkpoint([Buffer.from('A')], first, true);
+    await append('b');
+    const { durableLsn } = storage;
+    storage.checkpoint([Buffer.from('B')], first);
+    const appended = append('c');
+    while (seen.blockedWrites === 0) await turn();
+    expect([await readDisk(), storage.durableLsn]).toEqual([['a', 'b'], durableLsn]);
+    gate.resolve();
+    await appended;
+    expect(await readDisk()).toEqual(['large', 'B', 'c']);
+    await storage.close();
+  });
+
+  test('that fails in the background is reported, and leaves the old log', async () => {
+    const { storage, first, seen, gate, append, failures } = await openGated();
+    storage.checkpoint([], first, true);
+    await append('a');
+    while (seen.blockedWrites === 0) await turn();
+    gate.reject(new Error('ENOSPC'));
+    await storage.close();
+    expect(failures).toEqual(['ENOSPC']);
+    expect(await read()).toMatchObject({ records: ['a'] });
   });
 });
 
