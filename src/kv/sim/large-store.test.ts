@@ -17,7 +17,7 @@ import { World } from './world.ts';
 
 const SMALL_KEYS = 8_000;
 const LARGE_KEYS = 3 * SMALL_KEYS;
-const BATCH_KEYS = 100;
+const BATCH_KEYS = 200;
 const TIMEOUT_US = 10_000_000;
 const JOINING = 3;
 const WIRE = { keyPrefix: '', elementBytes: 0, numbered: false, valueBytes: 100 };
@@ -47,6 +47,8 @@ class Cluster {
   /** The most work that one step has done. */
   readonly most = { rows: 0, bytes: 0 };
   checkpoints = 0;
+  /** The number of snapshot chunks that the network still carries. */
+  chunkBudget = Infinity;
   readonly world: World;
   readonly #protocol: Protocol;
   readonly #driver: Driver;
@@ -99,6 +101,7 @@ class Cluster {
       send: (...args) => out.send(...args),
       sendUnlessInTransit: (to, message, { name, isRetransmission }, after) => {
         const id = `${to} ${name}`;
+        if (name.startsWith('PIECE') && !this.#sentNames.has(id) && this.chunkBudget-- <= 0) return;
         if (isRetransmission || !this.#sentNames.has(id)) out.send(to, message, after);
         this.#sentNames.add(id);
       },
@@ -156,16 +159,19 @@ test.each(['hermes', 'craq', ...LOG_PROTOCOLS])(
 );
 
 test.each([...LOG_PROTOCOLS])(
-  'a node joins %s although a compaction is due during every transfer',
+  'a new node of %s catches up although a compaction is due during every transfer',
   { timeout: 60_000 },
   (name) => {
-    const cluster = new Cluster(name, { compact: 1_200, compactRatio: 256 });
+    const cluster = new Cluster(name, { compact: 1_500, compactRatio: 256 });
     cluster.write(0, LARGE_KEYS, 0);
     cluster.world.add();
     cluster.world.admin(JOINING, ['JOIN']);
-    const hasJoined = (): boolean => cluster.status(JOINING).state === 'serving';
-    for (let round = 0; round < 300 && !hasJoined(); round++)
-      cluster.write(0, BATCH_KEYS - 10, round);
-    expect(hasJoined()).toBe(true);
+    const getLastIndex = (id: number): number => Number(cluster.status(id).facts?.['last']);
+    const hasCaughtUp = (): boolean => getLastIndex(0) - getLastIndex(JOINING) <= BATCH_KEYS;
+    for (let round = 0; round < 150 && !hasCaughtUp(); round++) {
+      cluster.chunkBudget = 2;
+      cluster.write(0, BATCH_KEYS, round);
+    }
+    expect(hasCaughtUp()).toBe(true);
   },
 );
