@@ -3,8 +3,8 @@ import { PacedQueue, Pacer } from './pacer.ts';
 
 test('short pauses are accumulated, and long ones are limited', () => {
   const pacer = new Pacer();
-  const pauses = [0.25, 0.25, 0.25, 2, 1000].map((workMs) => pacer.charge(workMs));
-  expect(pauses).toEqual([0, 1.5, 0, 6.75, 25]);
+  const pauses = [0.125, 0.125, 0.125, 2, 1000].map((workMs) => pacer.charge(workMs));
+  expect(pauses).toEqual([0, 1, 0, 8.5, 25]);
 });
 
 test('a queue pauses only while there are writes, and keeps its order', async () => {

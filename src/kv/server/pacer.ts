@@ -1,7 +1,7 @@
 /** Limits the share of a replica's time that a compaction or a state transfer takes while clients write. */
 
 /** Background work pauses for this multiple of its duration. */
-const PAUSE_FACTOR = 3;
+const PAUSE_FACTOR = 4;
 /** Shorter pauses are accumulated, because timers have this resolution. */
 const MIN_PAUSE_MS = 1;
 /** A longer pause could make a peer's request time out. */

@@ -118,7 +118,7 @@ describe.each([...LOG_PROTOCOLS])('%s with a large store', (name) => {
     } as const;
     const world = new World(protocol, config);
     const driver = new Driver(world, new Network(3, RELIABLE_LINK, random(1)));
-    const run = (): void => void driver.run(world.atUs + 5_000_000, () => false);
+    const run = (): void => driver.run(world.atUs + 5_000_000, () => false);
     run();
     for (const id of [1, 2]) {
       world.admin(id, ['LEAVE']);
