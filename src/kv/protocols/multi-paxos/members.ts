@@ -26,7 +26,7 @@ export function lastOldConfigSlot(s: PaxosState): number {
 }
 
 /**
- * Returns the slot at which a change is complete. Any node that has accepted a value there has persisted the new
+ * Returns the slot at which a change is complete. Any node that has accepted a value there can recover the new
  * configuration, so the removed members are no longer needed.
  */
 export function settledAt(s: PaxosState): number {
