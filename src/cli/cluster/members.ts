@@ -178,7 +178,7 @@ export async function waitUntilMember(
 function progressKey(status: NodeStatus | undefined): string {
   return status === undefined
     ? ''
-    : `${status.state} ${status.epoch} ${status.incarnation} ${status.transfer?.keys} ${status.keys['all']}`;
+    : `${status.state} ${status.epoch} ${status.incarnation} ${status.transfer?.keys} ${status.transfer?.progress}`;
 }
 
 function describePhase(status: NodeStatus | undefined): string {
