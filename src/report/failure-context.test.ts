@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Plan } from '../runner/plan/plan.ts';
 import { findFix } from '../search/findings/resemblance.ts';
+import { SYSTEM_FINDINGS, UNREPRODUCED_BUGS } from '../search/findings/system-findings.ts';
 import { describeFailureContext } from './failure-context.ts';
 
 function describeRun(name: string, types: readonly string[], more: object = {}): string {
@@ -40,6 +41,22 @@ test.each([
   [undefined, '3.4.34'],
 ])('the fix for version %s is in %s', (version, fix) => {
   expect(findFix(['3.4.34', '3.5.16'], version)).toBe(fix);
+});
+
+test.each([
+  ['zookeeper 3.8.4', 'lost', /zookeeper-early-epoch.*Test 3\.8\.5 or later/s],
+  ['zookeeper 3.9.2', 'lost', /^resembles: zookeeper-lost-writes/],
+  ['zookeeper 3.9.3', 'lost', /^resembles: ZOOKEEPER-4925.*Test 3\.9\.4 or later/s],
+  ['zookeeper 3.11.0', 'lost', /no finding/],
+  ['etcd 3.4.37', 'disordered-event', /Test 3\.4\.38 or later/],
+  ['etcd 3.7.1', 'disordered-event', /no finding/],
+])('%s resembles only the bugs that it may have', (system, type, expected) => {
+  expect(describeRun(system, [type])).toMatch(expected);
+});
+
+test('every bug names its fix, or the latest release without one', () => {
+  const bugs = [...SYSTEM_FINDINGS, ...UNREPRODUCED_BUGS].filter(({ status }) => status === 'bug');
+  expect(bugs.filter(({ scope }) => !scope?.fixedIn && !scope?.unfixedIn)).toEqual([]);
 });
 
 test('a finding that needs a setting resembles only the runs with that setting', () => {

@@ -3,7 +3,7 @@ import { isCrash } from '../checkers/signature.ts';
 import type { Anomaly } from '../checkers/verdict.ts';
 import { findCaveat } from '../runner/plan/caveat.ts';
 import type { Plan } from '../runner/plan/plan.ts';
-import type { Finding } from '../search/findings/finding.ts';
+import type { KnownAnomaly } from '../search/findings/finding.ts';
 import { findFix, hasFindings, listResemblingFindings } from '../search/findings/resemblance.ts';
 import { labelRows, type Line, withText } from './text.ts';
 
@@ -70,11 +70,11 @@ function nameAnomaly(anomaly: AnomalyTypes[number]): string {
   return isCrash(anomaly) ? 'crash' : `${anomaly.type} anomaly`;
 }
 
-function describeFinding({ name, system, status }: Finding): string {
+function describeFinding({ name, system, status }: KnownAnomaly): string {
   return `${name}, a ${status === 'bug' ? 'known bug' : (status ?? 'known anomaly')} of ${system}`;
 }
 
-function suggestNextStep([first]: readonly Finding[], { build }: Plan): string | undefined {
+function suggestNextStep([first]: readonly KnownAnomaly[], { build }: Plan): string | undefined {
   if (first === undefined) return undefined;
   const fix = findFix(first.scope?.fixedIn ?? [], build?.version);
   return fix === undefined

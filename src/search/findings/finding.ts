@@ -23,6 +23,9 @@ export interface Finding {
   readonly found?: string;
 }
 
+/** A published anomaly that a failure can resemble, whether or not hermes has a run that reproduces it. */
+export type KnownAnomaly = Pick<Finding, 'name' | 'system' | 'status' | 'scope' | 'source'>;
+
 /** The conditions under which a run can show a finding. An omitted condition holds for every run. */
 export interface FindingScope {
   /** The names of the targets. */
@@ -31,6 +34,10 @@ export interface FindingScope {
   readonly anomalies: readonly string[];
   /** The first release with the fix in each branch, in ascending order. Later branches have it too. */
   readonly fixedIn?: readonly string[];
+  /** The first affected release, if earlier ones are known to be correct. */
+  readonly introducedIn?: string;
+  /** For a bug without `fixedIn`, the latest release that was searched for a fix. Later ones may have one. */
+  readonly unfixedIn?: string;
   /** The modes. A plan does not name a default mode that promises linearizability, so that one is called `default`. */
   readonly modes?: readonly string[];
   readonly workloads?: readonly string[];

@@ -60,7 +60,7 @@ export const NATS_FINDINGS: readonly Finding[] = [
     seen: 'after bit flips in the message blocks of one node, that node serves the stream without dozens of acknowledged messages; a kill alone loses none',
     status: 'bug',
     anomaly: 'lost',
-    scope: { systems: ['nats'], anomalies: LOSSES, faults: ['corrupt'] },
+    scope: { systems: ['nats'], anomalies: LOSSES, unfixedIn: '2.14.5', faults: ['corrupt'] },
     source: 'https://github.com/nats-io/nats-server/issues/7549',
     run: `${LOG_FLAGS} ${DAMAGE_FLAGS} --nemesis ${shellQuote(DAMAGE_NEMESIS)}`,
     holds: `${LOG_FLAGS} ${DAMAGE_FLAGS} --nemesis kill:one`,

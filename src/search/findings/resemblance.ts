@@ -1,14 +1,14 @@
 /** Selects the findings that a failure resembles. A resemblance is only a hint, so it never affects a verdict. */
 import type { Anomaly } from '../../checkers/verdict.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
-import type { Finding, FindingScope } from './finding.ts';
-import { SYSTEM_FINDINGS } from './system-findings.ts';
+import type { FindingScope, KnownAnomaly } from './finding.ts';
+import { SYSTEM_FINDINGS, UNREPRODUCED_BUGS } from './system-findings.ts';
 
 export function listResemblingFindings(
   plan: Plan,
   anomalies: readonly Pick<Anomaly, 'type'>[],
-): Finding[] {
-  return SYSTEM_FINDINGS.filter(
+): KnownAnomaly[] {
+  return [...UNREPRODUCED_BUGS, ...SYSTEM_FINDINGS].filter(
     ({ scope }) =>
       scope !== undefined &&
       isInScope(plan, scope) &&
@@ -24,17 +24,28 @@ export function hasFindings({ system }: Plan): boolean {
 export function findFix(fixedIn: readonly string[], version = ''): string | undefined {
   const toBranch = (release: string): string => release.split('.').slice(0, 2).join('.');
   const own = fixedIn.filter((release) => toBranch(release) === toBranch(version));
-  return (own.length > 0 ? own : fixedIn).find(
-    (release) => version.localeCompare(release, 'en', { numeric: true }) < 0,
-  );
+  return (own.length > 0 ? own : fixedIn).find((release) => precedes(version, release));
+}
+
+function precedes(a: string, b: string): boolean {
+  return a.localeCompare(b, 'en', { numeric: true }) < 0;
+}
+
+function isAffected(
+  { introducedIn = '', unfixedIn, fixedIn }: FindingScope,
+  version = '',
+): boolean {
+  if (precedes(version, introducedIn)) return false;
+  if (fixedIn !== undefined) return findFix(fixedIn, version) !== undefined;
+  return unfixedIn === undefined || !precedes(unfixedIn, version);
 }
 
 function isInScope(plan: Plan, scope: FindingScope): boolean {
   const { system, build, mode, workload, args = [] } = plan;
-  const { systems, fixedIn, modes, workloads, faults, setting = '' } = scope;
+  const { systems, modes, workloads, faults, setting = '' } = scope;
   return (
     systems.includes(system) &&
-    (fixedIn === undefined || findFix(fixedIn, build?.version) !== undefined) &&
+    isAffected(scope, build?.version) &&
     (modes === undefined || modes.includes(mode?.name ?? 'default')) &&
     (workloads === undefined || workloads.includes(workload.name)) &&
     (faults === undefined || plan.faults.some(({ kind }) => faults.includes(kind))) &&

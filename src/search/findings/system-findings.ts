@@ -6,7 +6,7 @@ import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { DURABILITY_FINDINGS } from './durability-findings.ts';
-import { type Finding, LOSSES, OUTAGES } from './finding.ts';
+import { type Finding, type KnownAnomaly, LOSSES, OUTAGES } from './finding.ts';
 import { NATS_FINDINGS } from './nats-findings.ts';
 
 const STALE_READ_FLAGS = '--expect linearizable --workload register';
@@ -49,6 +49,23 @@ const EARLY_EPOCH_NEMESIS = fileURLToPath(
 );
 const EARLY_EPOCH_FLAGS = `--workload register --ops-per-key 20 --rate 50 --nemesis ${shellQuote(EARLY_EPOCH_NEMESIS)}`;
 
+/** The fixed bugs for which hermes has no run. */
+export const UNREPRODUCED_BUGS: readonly KnownAnomaly[] = [
+  {
+    name: 'ZOOKEEPER-4925',
+    system: 'ZooKeeper 3.9.3',
+    status: 'bug',
+    scope: {
+      systems: ['zookeeper'],
+      anomalies: LOSSES,
+      introducedIn: '3.9.3',
+      fixedIn: ['3.9.4'],
+      faults: OUTAGES,
+    },
+    source: 'https://github.com/apache/zookeeper/pull/2254',
+  },
+];
+
 export const SYSTEM_FINDINGS: readonly Finding[] = [
   {
     name: 'etcd-stale-reads',
@@ -73,6 +90,7 @@ export const SYSTEM_FINDINGS: readonly Finding[] = [
       systems: ['etcd'],
       anomalies: LOSSES,
       faults: ['kill', 'restart', 'power'],
+      unfixedIn: '3.7.1',
       setting: 'snapshot-count',
     },
     source: 'https://github.com/etcd-io/etcd/issues/22442',
@@ -112,8 +130,12 @@ export const SYSTEM_FINDINGS: readonly Finding[] = [
     seen: 'a lagging member sends progress notifications below the start revision of the watch; without faults no member lags',
     status: 'bug',
     anomaly: 'disordered-event',
-    scope: { systems: ['etcd'], anomalies: ['disordered-event'] },
-    source: 'https://github.com/etcd-io/etcd/pull/21367',
+    scope: {
+      systems: ['etcd'],
+      anomalies: ['disordered-event'],
+      fixedIn: ['3.4.38', '3.5.22', '3.6.2'],
+    },
+    source: 'https://github.com/etcd-io/etcd/pull/20229',
     run: '--target etcd --workload watch --mix put=1 --concurrency 20 --time-limit 25 --ops 100000 --nemesis partition:one',
     holds: '--target etcd --workload watch --mix put=1 --concurrency 20 --ops 3000 --nemesis none',
     found: '4 of 4 runs',
@@ -177,7 +199,7 @@ export const SYSTEM_FINDINGS: readonly Finding[] = [
     scope: {
       systems: ['zookeeper'],
       anomalies: LOSSES,
-      fixedIn: ['3.8.4', '3.9.2'],
+      fixedIn: ['3.8.5', '3.9.2'],
       faults: OUTAGES,
     },
     source: 'https://issues.apache.org/jira/browse/ZOOKEEPER-4785',
@@ -192,7 +214,7 @@ export const SYSTEM_FINDINGS: readonly Finding[] = [
     seen: 'a follower loses committed writes when its leader synchronizes it from a transaction log with a gap; not if synchronization from that log is disabled. This is probably ZOOKEEPER-2099',
     status: 'bug',
     anomaly: 'nonlinearizable',
-    scope: { systems: ['zookeeper'], anomalies: LOSSES, faults: OUTAGES },
+    scope: { systems: ['zookeeper'], anomalies: LOSSES, unfixedIn: '3.9.5', faults: OUTAGES },
     source: 'https://issues.apache.org/jira/browse/ZOOKEEPER-2099',
     run: `--target zookeeper ${LOG_GAP_FLAGS}`,
     holds: `--target zookeeper --arg=-Dzookeeper.snapshotSizeFactor=-1 ${LOG_GAP_FLAGS}`,
