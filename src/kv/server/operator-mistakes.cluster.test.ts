@@ -123,19 +123,18 @@ describe.each(selectVariants(PROTOCOLS, (name) => name === 'raft'))('%s', (proto
     await expectReply(n3, 'GET k', '1');
   });
 
-  test.skipIf(loadProtocol(protocol)?.survives.data === 'memory')(
-    'opens the old directory of a replica that was alone',
-    async () => {
-      await using cluster = await start(protocol, 1);
-      const n1 = cluster.nodes[0]!;
-      await expectReply(n1, 'SET k 1', 'OK');
-      await stop(n1);
-      makeOld(n1);
-      await n1.restart();
-      await expectReply(n1, 'GET k', '1');
-      expect(readRecord(n1).initialMembers).toEqual(['n1']);
-    },
-  );
+  if (loadProtocol(protocol)?.survives.data === 'memory') return;
+
+  test('opens the old directory of a replica that was alone', async () => {
+    await using cluster = await start(protocol, 1);
+    const n1 = cluster.nodes[0]!;
+    await expectReply(n1, 'SET k 1', 'OK');
+    await stop(n1);
+    makeOld(n1);
+    await n1.restart();
+    await expectReply(n1, 'GET k', '1');
+    expect(readRecord(n1).initialMembers).toEqual(['n1']);
+  });
 });
 
 test('a second replica with the same id stops, as does a new one with other initial members', async () => {
