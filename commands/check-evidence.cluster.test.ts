@@ -113,6 +113,19 @@ describe('final reads', () => {
     expect(await createStore(forms(...ending(0, 1)))('./')).toEqual(outcome(1, 'lost'));
   });
 
+  test('are in doubt if the pause ends between concurrent reads', async () => {
+    const check = createStore(
+      forms(
+        ...lagging,
+        '3000 1 invoke read nil',
+        '4000 0 invoke read nil',
+        '4001 1 ok read [1]',
+        '4002 0 ok read [1 2]',
+      ),
+    );
+    expect(await check('./')).toEqual(outcome(2, 'lacks 2', '--assume final-reads=yes'));
+  });
+
   test('of a counter are a reading in the text forms alone', async () => {
     const files = forms(
       ...call(0, 0, 'add', '3'),
@@ -121,6 +134,7 @@ describe('final reads', () => {
     );
     const check = createStore({
       ...files,
+      'history.csv': files['history.txt'].replaceAll('\t', ','),
       'unmarked.edn': files['history.edn'].replaceAll(', :final? true', ''),
     });
     expect(await check('./history.edn')).toEqual(outcome(0));
@@ -130,6 +144,37 @@ describe('final reads', () => {
         outcome(2, '; valid with --assume final-reads=yes', 'history.edn'),
       );
     expect(await check('./history.txt', ...ASSUME_FINAL)).toEqual(outcome(0, 'pn-counter'));
+    expect(await check('./history.csv')).toEqual(
+      outcome(2, '; valid with --assume final-reads=yes'),
+    );
+  });
+
+  test('of a counter may be made by only some of its clients', async () => {
+    const run = (firstMs: number) =>
+      createStore(
+        forms(
+          ...call(0, 0, 'add', '3'),
+          ...call(firstMs, 1, 'read', 'nil', '0'),
+          ...call(10_000, 2, 'read', 'nil', '3!'),
+        ),
+      );
+    const check = run(5);
+    for (const path of ['./history.txt', './jepsen.log'])
+      expect(await check(path)).toEqual(outcome(2, '; valid with --assume final-reads=last'));
+    expect(await check('./history.txt', '--assume', 'final-reads=last')).toEqual(outcome(0));
+    expect(await run(9990)('./jepsen.log')).toEqual(outcome(1, 'wrong-sum'));
+  });
+
+  test('of a counter may precede the adds of another key', async () => {
+    const check = createStore(
+      forms(
+        ...call(0, 0, 'add', '[1 3]'),
+        ...call(10_000, 1, 'read', '[1 nil]', '[1 0]'),
+        ...call(10_010, 0, 'add', '[2 3]'),
+        ...call(20_000, 1, 'read', '[2 nil]', '[2 3]'),
+      ),
+    );
+    expect(await check('./history.txt', ...ASSUME_FINAL)).toEqual(outcome(1, 'key 1: wrong-sum'));
   });
 });
 
@@ -181,6 +226,19 @@ describe('a test directory', () => {
     const check = createStore({ ...files, 'jepsen.log': log });
     expect(await check('./')).toEqual(outcome(0, 'workload: g-set (from the logged command line'));
     expect(await check('./', '--checker', 'linearizable')).toEqual(outcome(1));
+  });
+
+  test("supplies Maelstrom's recovery period, which suffices after any lag", async () => {
+    const files = forms(
+      ...call(0, 0, 'add', '1'),
+      ...call(6000, 1, 'read', 'nil', '[]'),
+      ...call(6500, 1, 'read', 'nil', '[1]'),
+      ...call(6600, 0, 'add', '2'),
+      ...call(16_610, 1, 'read', 'nil', '[1]'),
+    );
+    const check = createStore({ ...files, 'jepsen.log': commandLine('-w g-set') });
+    expect(await check('./')).toEqual(outcome(1, 'lost'));
+    expect(await createStore(files)('./', '--checker', 'set-full')).toEqual(outcome(2));
   });
 
   test('supplies the results of polls that history.edn omits, but only from the same run', async () => {
@@ -283,6 +341,25 @@ describe('one file for each client', () => {
     expect(await check('./a.csv', './b.csv', '--join')).toEqual(outcome(1));
   });
 
+  test('distinguishes consecutive runs from consecutive clients, whose times are dates', async () => {
+    const table = (client: string, day: number, ...operations: string[]): string => {
+      const date = (second: number): string => `2024-01-0${day}T00:00:0${second}.000Z`;
+      const lines = operations.map((each, i) =>
+        [client, each, date(2 * i), date(2 * i + 1)].join(),
+      );
+      return ['client,op,value,start,end', ...lines].join('\n');
+    };
+    const check = createStore({
+      'a.csv': table('ann', 1, 'read,', 'write,1', 'read,1', 'read,1'),
+      'run.csv': table('bob', 2, 'read,', 'write,2', 'read,2'),
+      'later.csv': table('bob', 2, 'read,1'),
+      'during.csv': table('bob', 1, 'read,', 'read,', 'read,', 'write,2', 'read,2'),
+    });
+    expect(await check('./a.csv', './run.csv')).toEqual(outcome(0, '2 valid', 'use --join'));
+    expect(await check('./a.csv', './later.csv')).toEqual(outcome(2, 'is valid with --join'));
+    expect(await check('./a.csv', './during.csv')).toEqual(outcome(2, 'is invalid with --join'));
+  });
+
   test('is not joined with separate runs, other columns or files without times', async () => {
     const check = createStore({
       'a.csv': toTable(0),
@@ -304,6 +381,7 @@ describe('one file for each client', () => {
 
 test.each([
   ['neither values nor sums', '[{:job 1, :host "a"}]', undefined],
+  ['nothing', '[]', undefined],
   ['other numbers', '99', undefined],
   ['written values', '5', 'write'],
   ['sums', '7', 'add'],
@@ -316,6 +394,15 @@ test.each([
   expect([code, /--map (\w+)=submit/.exec(text)?.[1]]).toEqual([254, name]);
   if (name !== undefined)
     expect(await check('./a.edn', '--map', `${name}=submit`)).toEqual(outcome(0));
+});
+
+test('does not propose dequeue for an operation that returns an element again', async () => {
+  const check = createStore({
+    'once.edn': edn('0 enqueue 2', '1 inspect nil -> 2'),
+    'twice.edn': edn('0 enqueue 2', '1 inspect nil -> 2', '1 inspect nil -> 2'),
+  });
+  expect(await check('./once.edn')).toEqual(outcome(254, '--map dequeue=inspect'));
+  expect((await check('./twice.edn')).text).not.toContain('--map');
 });
 
 describe('explains', () => {

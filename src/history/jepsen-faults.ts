@@ -39,7 +39,7 @@ export function asFaults(events: readonly NemesisEvent[]): readonly NemesisEvent
   for (let i = 0; i < events.length; i++) {
     const begin = events[i] as NemesisEvent;
     const end = events[i + 1]?.f === begin.f ? (events[++i] as NemesisEvent) : begin;
-    const { kind, starts, stops } = classifyAction(begin.f, activeFaults);
+    const { kind, starts, stops } = classifyAction(begin, activeFaults);
     const add = (event: NemesisEvent, f: string, value: NemesisEvent['value']): void => {
       faults.push({ ...event, f: `${f} ${kind}`, value });
     };
@@ -57,13 +57,14 @@ export function asFaults(events: readonly NemesisEvent[]): readonly NemesisEvent
 
 /** Determines which fault an action belongs to, and whether it starts the fault, stops it, or both. */
 function classifyAction(
-  f: string,
+  { f, value }: NemesisEvent,
   activeFaults: ReadonlyMap<string, number>,
 ): { kind: string; starts: boolean; stops: boolean } {
   const [, verb, faultName] = /^(start|stop)-(.+)$/.exec(f) ?? [];
   if (faultName !== undefined)
     return { kind: faultName, starts: verb === 'start', stops: verb === 'stop' };
-  if (f === 'start' && activeFaults.has('kill'))
+  // The combined nemesis ends by starting all nodes, even if they are running.
+  if (f === 'start' && (activeFaults.has('kill') || value['said'] === 'all'))
     return { kind: 'kill', starts: false, stops: true };
   if (f === 'start') return { kind: 'fault', starts: true, stops: false };
   const endedFault = FAULT_ENDED_BY[f];

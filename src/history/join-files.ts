@@ -10,22 +10,18 @@ import { readHead, readText } from './read-text.ts';
 import { createSpoolDirectory } from './spool.ts';
 
 /** What the beginning of a file shows. */
-interface ClientFile {
+export interface ClientFile {
   readonly path: string;
   /** The title and the header of a table, which only the first file contributes. */
   readonly preamble: readonly string[];
   readonly clients: ReadonlySet<HistoryEvent['process']>;
-  /** The readers count dates from the first one in their file, so files with dates always appear to overlap. */
-  readonly fromNs: number;
-  readonly toNs: number;
 }
 
 const NEWLINE = 0x0a;
 
-/** Writes the files to a temporary one, and returns its path. Throws a `UserError` if they cannot be parts of one run. */
-export async function joinFiles(paths: readonly string[], map?: ColumnMap): Promise<string> {
-  const files = await inspectFiles(paths, map);
-  const joined = join(createSpoolDirectory(), `joined${findExtension(paths[0] ?? '')}`);
+/** Writes the files to a temporary one, and returns its path. */
+export async function joinFiles(files: readonly ClientFile[]): Promise<string> {
+  const joined = join(createSpoolDirectory(), `joined${findExtension(files[0]?.path ?? '')}`);
   for (const [i, { path, preamble }] of files.entries()) {
     const text = await readText(path);
     await appendFile(joined, dropLines(text, i === 0 ? 0 : preamble.length));
@@ -34,29 +30,24 @@ export async function joinFiles(paths: readonly string[], map?: ColumnMap): Prom
   return joined;
 }
 
-/**
- * Returns `concurrent` if the files have the same format, name different clients and overlap in time, and `joinable` if
- * nothing rules out that they are parts of one run.
- */
-export async function relateFiles(
-  paths: readonly string[],
+/** The readers count dates from the first one in their file, so only the joined history shows whether its parts overlap. */
+export async function overlapInTime(
+  joined: string,
+  files: readonly ClientFile[],
   map?: ColumnMap,
-): Promise<'concurrent' | 'joinable' | 'separate'> {
-  try {
-    const files = await inspectFiles(paths, map);
-    const named = files
-      .filter(({ clients }) => clients.size > 0)
-      .sort((a, b) => a.fromNs - b.fromNs);
-    const overlap = named.some(({ fromNs }, i) => fromNs <= (named[i - 1]?.toNs ?? -Infinity));
-    return overlap ? 'concurrent' : 'joinable';
-  } catch (error) {
-    if (error instanceof UserError) return 'separate';
-    throw error;
-  }
+): Promise<boolean> {
+  const { events } = (await readHistory(joined, { map, isJoined: true })).history;
+  const owners = new Map(files.flatMap(({ clients }, i) => [...clients].map((each) => [each, i])));
+  const sequence = events.flatMap(({ process }) => owners.get(process) ?? []);
+  const stretches = sequence.filter((owner, i) => owner !== sequence[i - 1]);
+  return events[0]?.untimedClient !== undefined || new Set(stretches).size < stretches.length;
 }
 
-/** Stops at the first file that does not fit, which among separate histories is usually the second. */
-async function inspectFiles(paths: readonly string[], map?: ColumnMap): Promise<ClientFile[]> {
+/** Throws a `UserError` at the first file that cannot be part of the same run, which among separate histories is usually the second. */
+export async function inspectFiles(
+  paths: readonly string[],
+  map?: ColumnMap,
+): Promise<ClientFile[]> {
   const files: ClientFile[] = [];
   const owners = new Map<HistoryEvent['process'], string>();
   for (const path of paths) {
@@ -94,8 +85,6 @@ async function inspectFile(path: string, map?: ColumnMap): Promise<ClientFile> {
     path,
     preamble: text.split('\n', findTableHeader(path, text, map) + 1),
     clients: new Set(named.map(({ process, untimedClient }) => untimedClient ?? process)),
-    fromNs: events[0]?.time ?? 0,
-    toNs: isWhole ? lastNs : Infinity,
   };
 }
 

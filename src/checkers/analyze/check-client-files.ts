@@ -1,7 +1,12 @@
 /** Checks several files, which may be separate histories or hold the clients of one run. */
 import { join } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
-import { joinFiles, relateFiles } from '../../history/join-files.ts';
+import {
+  type ClientFile,
+  inspectFiles,
+  joinFiles,
+  overlapInTime,
+} from '../../history/join-files.ts';
 import { fileKind, listHistoryFiles } from '../../history/store.ts';
 import {
   type CheckOptions,
@@ -22,35 +27,40 @@ export async function* checkFiles(
   options: CheckOptions,
   shouldJoin: boolean | undefined,
 ): AsyncGenerator<FileReport | FileFailure, void> {
-  if (shouldJoin === true) return yield await checkJoined(await expandDirectories(paths), options);
+  const { map } = options;
+  if (shouldJoin === true)
+    return yield await checkJoined(
+      await inspectFiles(await expandDirectories(paths), map),
+      options,
+    );
   const kinds = await Promise.all(paths.map(fileKind));
   const mayJoin = shouldJoin === undefined && kinds.every((kind) => kind === 'file');
-  const relation = mayJoin ? await relateFiles(paths, options.map) : 'separate';
-  const joined = relation === 'concurrent' ? await tryJoined(paths, options) : undefined;
-  for await (const report of checkArguments(paths, options)) {
-    if (relation === 'separate' || !isFileReport(report)) yield report;
-    else if (joined !== undefined) yield compareWithJoined(report, joined);
-    else
-      yield relation === 'joinable' && report.document.valid === true
-        ? report
-        : withJoinNote(report);
-  }
+  const files = mayJoin ? await inspectFiles(paths, map).catch(ignoreUserError) : undefined;
+  if (files === undefined) return yield* checkArguments(paths, options);
+  const joined = files.some(({ clients }) => clients.size > 0)
+    ? await checkJoined(files, { ...options, verdictOnly: true }).catch(ignoreUserError)
+    : undefined;
+  // Consecutive runs start from an empty system each, so an anomaly across them means nothing.
+  const isPlausible =
+    joined !== undefined &&
+    (joined.document.valid !== false || (await overlapInTime(joined.located.history, files, map)));
+  for await (const report of checkArguments(paths, options))
+    if (!isFileReport(report)) yield report;
+    else yield isPlausible ? compareWithJoined(report, joined) : withJoinNote(report);
 }
 
-async function checkJoined(parts: readonly string[], options: CheckOptions): Promise<FileReport> {
-  const location = { history: await joinFiles(parts, options.map), pipe: parts.join(' + '), parts };
+async function checkJoined(
+  files: readonly ClientFile[],
+  options: CheckOptions,
+): Promise<FileReport> {
+  const parts = files.map(({ path }) => path);
+  const location = { history: await joinFiles(files), pipe: parts.join(' + '), parts };
   return checkLocated(location, undefined, { ...options, isJoined: true });
 }
 
-/** The user has not asked for this check, so its errors must not prevent the others. */
-function tryJoined(
-  paths: readonly string[],
-  options: CheckOptions,
-): Promise<FileReport | undefined> {
-  return checkJoined(paths, { ...options, verdictOnly: true }).catch((error: unknown) => {
-    if (error instanceof UserError) return undefined;
-    throw error;
-  });
+/** The user has not asked to join the files, so an error in that must not prevent their checks. */
+function ignoreUserError(error: unknown): undefined {
+  if (!(error instanceof UserError)) throw error;
 }
 
 function compareWithJoined(report: FileReport, joined: FileReport): FileReport {

@@ -284,6 +284,10 @@ describe.each([
       'a read after a pause that follows a fault',
       [...stale, fault('start'), fault('start'), fault('stop'), { ...lacking, pause: 10 }],
     ],
+    [
+      'a read after a pause that follows a start of the running nodes',
+      [...stale, { process: 'nemesis', f: 'start', value: 'all' }, { ...lacking, pause: 10 }],
+    ],
   ])('finds a loss in %s, and states its assumption', async (_, operations) => {
     expect(await check(...operations)).toMatch(/^false\nlost .*taken as the final one/);
   });
@@ -293,6 +297,16 @@ describe.each([
     ['many fast reads after a stale one', [...stale, ...Array<Operation>(60).fill(lacking)]],
     ['many reads before an update', [...stale, ...Array<Operation>(60).fill(lacking), update(3)]],
     ['a read within three times the lag', [...slow, { ...lacking, pause: 5.5 }]],
+    [
+      'a read within three times the lag of another key',
+      [
+        ...slow.slice(0, 3).map((each) => ({ ...each, fields: { key: 'a' } })),
+        ...[update(2), { ...read(), pause: 5.5 }].map((each) => ({
+          ...each,
+          fields: { key: 'b' },
+        })),
+      ],
+    ],
     ['a read during a fault', [...stale, fault('start'), { ...lacking, pause: 10 }]],
     ['a read right after a fault', [...stale, fault('start'), fault('stop', 10), lacking]],
     [
@@ -378,6 +392,12 @@ describe.each(['set', 'set-full'])('%s, with marked final reads,', (checker) => 
       /^false\nlost .*Jepsen's checker would pass/,
     );
     expect(await check(final(2, [1]), final(1, []))).toMatch(/^false\nlost (?!.*Jepsen)/);
+  });
+
+  test('follows a client that crashes and continues as a new process', async () => {
+    const crashed = [final(1, []), { ...final(1, []), type: 'info' as const }];
+    expect(await check(...crashed, final(3, [1]))).toMatch(/^true/);
+    expect(await check(...crashed, final(0, [1]))).toMatch(/^false/);
   });
 
   test('takes the last successful one of a client', async () => {

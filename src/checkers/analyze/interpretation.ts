@@ -111,6 +111,8 @@ export function assumeLastReadsFinal(
   names: ReadonlySet<string>,
   reading: Reading,
 ): boolean | undefined {
+  // The importer has already applied the answer for a counter.
+  if (reading.usedAssumptions.has(FINAL_READS.id)) return undefined;
   if (!['add', 'append', 'enqueue'].some((f) => names.has(f))) return undefined;
   const answer = reading.assumed(FINAL_READS.id, FINAL_READS.answers);
   return answer && answer === 'yes';

@@ -1,10 +1,13 @@
 /** Tests the limits that keep a long history cheap: the sampled self-check and the number of explained anomalies. */
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { parseTestHistory } from '../history.case.ts';
 import type { Verdict } from '../verdict.ts';
-import { checkProperty } from './check-property.ts';
+import { checkProperty, toCalls } from './check-property.ts';
+import { SetHistory } from './elements.ts';
+import { inferLossRule } from './loss-rule.ts';
 import { findProperty } from './properties.ts';
 import type { Property } from './property.ts';
+import { measureLag } from './set-losses.ts';
 
 const numbers = (n: number): number[] => Array.from({ length: n }, (_, i) => i + 1);
 
@@ -81,4 +84,22 @@ test('total-queue: abbreviates a duplicate, and says that at-least-once delivery
   ]);
   const why = expect.stringMatching(/ and 10 more; .* At-least-once delivery permits/);
   expect(verdict).toMatchObject({ anomalies: [{ type: 'duplicate', why }] });
+});
+
+test('lists the faults once for all keys', () => {
+  const getNemesis = vi.fn(() => []);
+  const calls = Object.defineProperty(toCalls(parseTestHistory(run('add', 1))), 'nemesis', {
+    get: getNemesis,
+  });
+  const staleness = { mayBeStale: () => true, longestLagNs: () => 0 };
+  for (const _ of numbers(3)) inferLossRule(calls, { updates: calls.all, reads: [] }, staleness);
+  expect(getNemesis).toHaveBeenCalledOnce();
+});
+
+test('measures the lag without a table of all elements for each replica', () => {
+  const reads = numbers(100).map((i) => run('read', null, [1]).replaceAll(/^0/gm, String(i)));
+  const set = new SetHistory(toCalls(parseTestHistory([...ADDS, ...reads].join('\n'))).all);
+  const getSize = vi.spyOn(set.elements, 'size', 'get');
+  expect(measureLag(set, set.reads)).toBeUndefined();
+  expect(getSize.mock.calls.length).toBeLessThan(reads.length);
 });

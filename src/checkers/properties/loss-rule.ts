@@ -1,12 +1,11 @@
 /**
  * Decides which reads of a set or a queue can show a loss if the history marks none as final. `lastReadsFinal` in the header
- * holds the user's answer, if there is one.
+ * holds the user's answer, if there is one, and `recoveryNs` the time within which the test requires convergence.
  */
 import { firstWhere } from '../../base/first-where.ts';
-import type { NemesisEvent } from '../../history/event.ts';
 import { asFaults } from '../../history/jepsen-faults.ts';
 import { type Call, isOk } from '../calls.ts';
-import type { Calls } from './property.ts';
+import { type Calls, oncePerHistory } from './property.ts';
 
 export interface LossRule {
   /** Returns whether the read must be up to date. */
@@ -23,9 +22,12 @@ export interface LossRule {
 export interface Observations {
   readonly updates: readonly Call[];
   readonly reads: readonly Call[];
-  /** These may need a pass over the reads, so they are called only if the rule depends on them. */
+}
+
+/** What the keys of a history together show about its system. Each function needs a pass over them, so it caches its result. */
+export interface Staleness {
   readonly mayBeStale: () => boolean;
-  readonly longestLagNs: (lastReads: readonly Call[]) => number;
+  readonly longestLagNs: () => number;
 }
 
 /** A pause lasts at least this long, this many mean intervals between updates, and this many times the longest lag. */
@@ -38,17 +40,21 @@ export function createRule(isFinal: LossRule['isFinal'], caveat = ''): LossRule 
   return { isFinal, ambiguous: [], confirmingReads: Infinity, caveat };
 }
 
-export function inferLossRule(calls: Calls, observations: Observations): LossRule {
+export function inferLossRule(
+  calls: Calls,
+  observations: Observations,
+  staleness: Staleness,
+): LossRule {
   const { updates, reads } = observations;
   const lastUpdate = updates.at(-1)?.call ?? -1;
-  const lastReads = listLastReads(reads, lastUpdate);
+  const lastReads = listLastReads(observations);
   const assumed = calls.header['lastReadsFinal'];
   if (assumed === false) return createRule(() => false);
   if (assumed === true) {
     const finals = new Set(lastReads);
     return createRule((read) => finals.has(read), ' The last reads were assumed to be final.');
   }
-  if (!observations.mayBeStale())
+  if (!staleness.mayBeStale())
     return {
       isFinal: ({ ret }) => ret > lastUpdate,
       ambiguous: lastReads,
@@ -56,15 +62,17 @@ export function inferLossRule(calls: Calls, observations: Observations): LossRul
       caveat:
         ' No operation is marked as final and no read was stale, so the last read was taken as the final one.',
     };
-  const quietNs = createQuietTimer(updates, calls.nemesis ?? []);
+  const quietNs = createQuietTimer(updates, calls);
   let pauseNs = Math.max(PAUSE.ns, PAUSE.intervals * meanIntervalNs(updates));
-  const isFinal = (read: Call): boolean => quietNs(read) >= pauseNs;
-  if (reads.some(isFinal))
-    pauseNs = Math.max(pauseNs, PAUSE.lags * observations.longestLagNs(lastReads));
+  const recoveryNs = Number(calls.header['recoveryNs'] ?? Infinity);
+  const isFinal = (read: Call): boolean => quietNs(read) >= Math.min(pauseNs, recoveryNs);
+  if (reads.some(isFinal)) pauseNs = Math.max(pauseNs, PAUSE.lags * staleness.longestLagNs());
   const caveat =
     ' No operation is marked as final, so a read after a pause without updates or faults was taken as the final one.';
-  // A final read that failed still shows that the earlier ones were not final.
-  return { ...createRule(isFinal, caveat), ambiguous: reads.some(isFinal) ? [] : lastReads };
+  // A final read, even one that failed, shows that the earlier ones were not final. It says nothing about a concurrent one.
+  const firstFinal = reads.find(isFinal)?.call ?? -1;
+  const ambiguous = lastReads.filter(({ ret }) => ret > firstFinal);
+  return { ...createRule(isFinal, caveat), ambiguous };
 }
 
 /** Identifies the replica that served a read, as far as the history tells. A client is taken to stay with one replica. */
@@ -82,8 +90,8 @@ export function dropSuperseded(reads: readonly Call[]): Call[] {
  * Returns the last reads after the last update, or else the very last one. They are selected with any outcome, so that an
  * earlier read never replaces one that failed.
  */
-function listLastReads(reads: readonly Call[], lastUpdate: number): Call[] {
-  const last = dropSuperseded(reads).filter(({ call }) => call > lastUpdate);
+export function listLastReads({ updates, reads }: Observations): Call[] {
+  const last = dropSuperseded(reads).filter(({ call }) => call > (updates.at(-1)?.call ?? -1));
   return last.length > 0 ? last : reads.slice(-1);
 }
 
@@ -93,25 +101,27 @@ function meanIntervalNs(updates: readonly Call[]): number {
 }
 
 /** Returns a function that measures for how long there had been neither an update nor a fault when a read began. */
-function createQuietTimer(
-  updates: readonly Call[],
-  nemesis: readonly NemesisEvent[],
-): (read: Call) => number {
+function createQuietTimer(updates: readonly Call[], calls: Calls): (read: Call) => number {
   const updatedNs = updates.reduce(
     (latest, call) => Math.max(latest, (isOk(call) ? call.end : call.invoke)?.time ?? 0),
     0,
   );
+  const changes = listFaultChanges(calls);
+  return ({ invoke, end = invoke }) => {
+    const count = firstWhere(changes.length, (i) => (changes[i]?.time as number) > end.time);
+    return invoke.time - Math.max(updatedNs, changes[count - 1]?.healedNs ?? 0);
+  };
+}
+
+/** Lists when faults start or stop, and since when none has then been active. All keys share the list. */
+const listFaultChanges = oncePerHistory(({ nemesis = [] }) => {
   // Jepsen may start a kind of fault several times, and then ends all of them with one action.
   const activeKinds = new Set<string>();
-  const changes = asFaults(nemesis).flatMap(({ f, time }) => {
+  return asFaults(nemesis).flatMap(({ f, time }) => {
     const [, phase, kind = ''] = /^(start|stop) (.+)$/.exec(f) ?? [];
     if (phase === undefined) return [];
     if (phase === 'start') activeKinds.add(kind);
     else activeKinds.delete(kind);
     return { time, healedNs: activeKinds.size === 0 ? time : Infinity };
   });
-  return ({ invoke, end = invoke }) => {
-    const count = firstWhere(changes.length, (i) => (changes[i]?.time as number) > end.time);
-    return invoke.time - Math.max(updatedNs, changes[count - 1]?.healedNs ?? 0);
-  };
-}
+});

@@ -8,7 +8,7 @@ import { isEmptyDequeue, mayBeUnacknowledged } from '../../history/conventions/e
 import { itemsOf } from '../../history/written.ts';
 import { type Call, isFailed, isIndeterminate, isOk } from '../calls.ts';
 import { hasFinalReads } from './final-reads.ts';
-import { type LossRule, inferLossRule } from './loss-rule.ts';
+import { type Staleness, inferLossRule } from './loss-rule.ts';
 import type { Calls } from './property.ts';
 import { sweep } from './sweep.ts';
 import { ValueIndex } from '../value-index.ts';
@@ -82,7 +82,7 @@ export class QueueTotals {
    * Returns the shortfalls at the last drain and at one empty dequeue, where these exist and count. That dequeue is the
    * last one that proves a loss, or else the last one of all.
    */
-  findShortfalls(history: Calls): Shortfall[] {
+  findShortfalls(history: Calls, staleness: Staleness): Shortfall[] {
     const isLossy = this.#header['lossyDequeues'] === true;
     const onlyDrains = hasFinalReads({ header: this.#header });
     const indeterminate = this.#indeterminateDequeues;
@@ -110,7 +110,12 @@ export class QueueTotals {
     const isShort = (each: Call): boolean => countMissing(each) > countExplained(each);
     const short = dequeues.findLast(isShort);
     if (short === undefined) return [...atDrain, shortfallAt(last, countExplained(last))];
-    const { isFinal, ambiguous, confirmingReads, caveat } = this.#inferLossRule(history);
+    const observations = { updates: this.#select('enqueue'), reads: this.#select('dequeue') };
+    const { isFinal, ambiguous, confirmingReads, caveat } = inferLossRule(
+      history,
+      observations,
+      staleness,
+    );
     const proof = dequeues.findLast(
       (each, i) => isShort(each) && (isFinal(each) || dequeues.length - i >= confirmingReads),
     );
@@ -122,21 +127,14 @@ export class QueueTotals {
     return [...atDrain, { ...shortfall, mayArrive, isAmbiguous, caveat }];
   }
 
-  #inferLossRule(history: Calls): LossRule {
-    const updates = this.#calls.filter(({ invoke }) => invoke.f === 'enqueue');
-    const lagNs = this.#measureLag(updates);
-    return inferLossRule(history, {
-      updates,
-      reads: this.#calls.filter(({ invoke }) => invoke.f === 'dequeue'),
-      mayBeStale: () => lagNs !== undefined,
-      longestLagNs: () => lagNs ?? 0,
-    });
+  #select(f: string): Call[] {
+    return this.#calls.filter(({ invoke }) => invoke.f === f);
   }
 
   /** Returns the longest time for which the queue appeared empty after it had acknowledged an element that was dequeued later. */
-  #measureLag(enqueues: readonly Call[]): number | undefined {
+  measureLag(): number | undefined {
     const lastEnqueue = new Map(
-      enqueues.map((call) => [this.#elements.find(call.invoke.value), call]),
+      this.#select('enqueue').map((call) => [this.#elements.find(call.invoke.value), call]),
     );
     const empty = this.#emptyDequeues.toSorted((a, b) => a.ret - b.ret);
     let longestNs: number | undefined;

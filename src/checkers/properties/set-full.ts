@@ -41,6 +41,7 @@ import {
   explainUnproved,
   findDecidingReads,
   listMutableReads,
+  observeStaleness,
   trackAbsences,
 } from './set-losses.ts';
 import { NONE, ValueIndex } from '../value-index.ts';
@@ -89,12 +90,10 @@ function checkSetFull(calls: Calls, linearizable: boolean, knownByReads = true):
   let unproved = 0;
   let unread: string | undefined;
   let ambiguity: string | undefined;
+  const staleness = observeStaleness(calls);
   for (const set of readSets(calls)) {
-    const { firstPresent, lastPresent, lastAbsent, hasStaleRead, surplus } = trackElements(
-      set,
-      set.reads,
-    );
-    const deciding = linearizable ? NO_READS : findDecidingReads(calls, set, () => hasStaleRead);
+    const { firstPresent, lastPresent, lastAbsent, surplus } = trackElements(set, set.reads);
+    const deciding = linearizable ? NO_READS : findDecidingReads(calls, set, staleness);
     const findFinal = trackAbsences(set, deciding.finals);
     const findAmbiguous = trackAbsences(set, deciding.ambiguous);
     const isConfirmed = createConfirmation(set, deciding);

@@ -1,5 +1,6 @@
 /** Decides which reads of a set can show a loss. */
 import type { Value } from '../../base/operation.ts';
+import { itemsOf } from '../../history/written.ts';
 import { type Call, describeInvocation, isOk } from '../calls.ts';
 import { trackElements } from './element-reads.ts';
 import { type SetHistory, containsElement, isAdd, readSets } from './elements.ts';
@@ -7,10 +8,13 @@ import { hasFinalReads } from './final-reads.ts';
 import {
   FINALITY_ADVICE,
   type LossRule,
+  type Observations,
+  type Staleness,
   createRule,
   dropSuperseded,
   identifyReplica,
   inferLossRule,
+  listLastReads,
 } from './loss-rule.ts';
 import type { Calls } from './property.ts';
 
@@ -22,32 +26,38 @@ export interface DecidingReads extends Pick<LossRule, 'ambiguous' | 'caveat'> {
   readonly confirming: readonly Call[];
 }
 
-/**
- * `staleReads` in the header states that reads may be stale even if the history has no example. `showsStaleRead` is called only
- * if the result depends on it.
- */
+/** `staleReads` in the header states that reads may be stale even if the history has no example. */
+export function observeStaleness(
+  calls: Calls,
+  showsStaleRead = (set: SetHistory): boolean => trackElements(set, set.reads).hasStaleRead,
+): Staleness {
+  let isStale: boolean | undefined = calls.header['staleReads'] === true || undefined;
+  let lagNs: number | undefined;
+  const measure = (set: SetHistory): number => measureLag(set, listLastReads(observe(set))) ?? 0;
+  return {
+    mayBeStale: () => (isStale ??= Array.from(readSets(calls), showsStaleRead).includes(true)),
+    longestLagNs: () =>
+      (lagNs ??= Array.from(readSets(calls), measure).reduce((a, b) => Math.max(a, b))),
+  };
+}
+
+function observe({ calls }: SetHistory): Observations {
+  return { updates: calls.filter(isAdd), reads: calls.filter(({ invoke }) => invoke.f === 'read') };
+}
+
 export function findDecidingReads(
   calls: Calls,
   set: SetHistory,
-  showsStaleRead: () => boolean = () => trackElements(set, set.reads).hasStaleRead,
+  staleness = observeStaleness(calls),
 ): DecidingReads {
-  const { header } = calls;
-  const reads = set.calls.filter(({ invoke }) => invoke.f === 'read');
+  const { updates, reads } = observe(set);
   const marks = findMarks(calls, reads);
-  if (marks !== undefined) {
-    const last = new Map(
-      set.reads.filter(marks.isFinal).map((each) => [each.invoke.process, each]),
-    );
-    return { ...marks, finals: [...last.values()].sort((a, b) => a.call - b.call), confirming: [] };
-  }
+  if (marks !== undefined)
+    return { ...marks, finals: listLastByClient(set, marks), confirming: [] };
   // A system that promises linearizability needs no time to converge, so its runs neither pause nor mark their final reads.
-  const isLinearizable = header.checks?.includes('linearizable') === true;
-  const rule = inferLossRule(calls, {
-    updates: set.calls.filter(isAdd),
-    reads,
-    mayBeStale: () => !isLinearizable && (header['staleReads'] === true || showsStaleRead()),
-    longestLagNs: (lastReads) => measureLag(set, lastReads) ?? 0,
-  });
+  const isLinearizable = calls.header.checks?.includes('linearizable') === true;
+  const mayBeStale = (): boolean => !isLinearizable && staleness.mayBeStale();
+  const rule = inferLossRule(calls, { updates, reads }, { ...staleness, mayBeStale });
   // Without a pause, only its position shows that a read is final, so a later one that failed may be the real one.
   const failures = reads.filter((read) => rule.confirmingReads < Infinity && !isOk(read));
   const lastFailure = new Map(failures.map(({ invoke, call }) => [invoke.node, call]));
@@ -61,6 +71,21 @@ export function findDecidingReads(
     confirming: canConfirm ? set.reads.slice(-rule.confirmingReads) : [],
     caveat: isLinearizable ? '' : rule.caveat,
   };
+}
+
+/** Returns the last successful final read of each client. A client whose process crashes continues as a new process. */
+function listLastByClient({ calls, reads }: SetHistory, { isFinal }: LossRule): Call[] {
+  const byProcess = Map.groupBy(calls, ({ invoke }) => invoke.process);
+  const getCalls = ({ invoke }: Call): Call[] => byProcess.get(invoke.process) as Call[];
+  const last = [
+    ...new Map(reads.filter(isFinal).map((each) => [each.invoke.process, each])).values(),
+  ];
+  const newest = last.reduce((rank, read) => Math.max(rank, (getCalls(read)[0] as Call).call), -1);
+  const hasSuccessor = (read: Call): boolean => {
+    const { call, end } = getCalls(read).at(-1) as Call;
+    return end?.type === 'info' && call < newest;
+  };
+  return last.filter((read) => !hasSuccessor(read)).sort((a, b) => a.call - b.call);
 }
 
 /** The rule relies on what was invoked, so that an earlier read never replaces one that failed. */
@@ -79,19 +104,27 @@ export function measureLag(set: SetHistory, lastReads: readonly Call[]): number 
   const groups = Map.groupBy(set.reads, (read) =>
     remaining.has(identifyReplica(read)) ? identifyReplica(read) : null,
   );
+  const { lastPresent } = trackElements(set, set.reads);
+  const seenBy = new Int32Array(set.elements.size).fill(-1);
   let longestNs: number | undefined;
   for (const [replica, reads] of groups) {
-    const own = trackElements(set, reads);
-    const witnesses = replica === null ? set.reads : reads;
-    const { lastPresent } = replica === null ? trackElements(set, witnesses) : own;
-    own.lastAbsent.forEach((position, element) => {
-      const absence = reads[position];
-      const presence = witnesses[lastPresent[element] as number];
-      if (absence === undefined || presence === undefined || presence.call < absence.ret) return;
-      const add = set.acknowledgment(element);
-      if (add?.end !== undefined && add.ret < absence.call)
-        longestNs = Math.max(longestNs ?? 0, absence.invoke.time - add.end.time);
-    });
+    const last = reads.at(-1) as Call;
+    // A replica visits only the elements that it returned, because there may be thousands of replicas.
+    let pending =
+      replica === null
+        ? [...lastPresent.keys()]
+        : itemsOf(last.end?.value).map((value) => set.elements.find(value));
+    for (const read of reads.toReversed()) {
+      set.scan(read, (element) => (seenBy[element] = read.call));
+      for (const element of pending) {
+        if (seenBy[element] === read.call) continue;
+        const presence = replica === null ? set.reads[lastPresent[element] as number] : last;
+        const add = set.acknowledgment(element);
+        if (add?.end !== undefined && add.ret < read.call && read.ret < (presence?.call ?? -1))
+          longestNs = Math.max(longestNs ?? 0, read.invoke.time - add.end.time);
+      }
+      pending = pending.filter((element) => seenBy[element] === read.call);
+    }
   }
   return longestNs;
 }

@@ -32,6 +32,7 @@ import {
   findDecidingReads,
   listMutableReads,
   measureLag,
+  observeStaleness,
   trackAbsences,
 } from './set-losses.ts';
 import { NONE } from '../value-index.ts';
@@ -56,8 +57,9 @@ export const setProperty: Property = {
     let keys = 0;
     let unread: string | undefined;
     let ambiguity: string | undefined;
+    const staleness = observeStaleness(calls, showsStaleRead);
     for (const set of readSets(calls)) {
-      const deciding = findDecidingReads(calls, set, () => showsStaleRead(set));
+      const deciding = findDecidingReads(calls, set, staleness);
       const { acknowledged, recovered, ...doubts } = checkFinalReads(set, deciding, findings);
       keys++;
       unread ??= set.explainUnread() ?? doubts.unproved;

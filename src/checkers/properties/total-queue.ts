@@ -21,7 +21,7 @@ import { listUnreadable, unreadableWrite } from '../unreadable.ts';
 import type { Anomaly } from '../verdict.ts';
 import { findFinalReads } from './final-reads.ts';
 import { Findings, REPORTED_MAX } from './findings.ts';
-import { FINALITY_ADVICE } from './loss-rule.ts';
+import { FINALITY_ADVICE, type Staleness } from './loss-rule.ts';
 import { type Calls, type Evidence, type Property, withResult, keyAnomaly } from './property.ts';
 import {
   QueueTotals,
@@ -69,9 +69,10 @@ export const totalQueue: Property = {
     let inapplicable = findFinalReads(history, foundEmpty).incomplete;
     let ambiguity: string | undefined;
     const { header } = history;
+    const staleness = observeStaleness(history);
     for (const calls of queues.values()) {
       const queue = new QueueTotals(calls, header);
-      const shortfalls = queue.findShortfalls(history);
+      const shortfalls = queue.findShortfalls(history, staleness);
       const loss = shortfalls.find(({ missing, explained }) => missing.length > explained);
       const missing = Math.max(0, ...shortfalls.map((each) => each.missing.length));
       const { crashedDrain } = queue;
@@ -219,4 +220,12 @@ function surplusAnomaly(element: Value, { enqueues, dequeues }: ElementTrace): A
 function listCalls(calls: readonly Call[], separator: string): string {
   const more = calls.length > LISTED_MAX ? ` and ${calls.length - LISTED_MAX} more` : '';
   return calls.slice(0, LISTED_MAX).map(describeInvocation).join(separator) + more;
+}
+
+function observeStaleness({ header, all }: Calls): Staleness {
+  let lags: number[] | undefined;
+  const measure = (calls: readonly Call[]) => new QueueTotals(calls, header).measureLag() ?? [];
+  const listLags = (): number[] =>
+    (lags ??= [...groupByKey(all).values()].flatMap(measure).sort((a, b) => b - a));
+  return { mayBeStale: () => listLags().length > 0, longestLagNs: () => listLags()[0] ?? 0 };
 }

@@ -16,6 +16,9 @@ import { surveyEvents } from '../../survey.ts';
 export const DEFAULT_CHECKER_NOTE =
   'as in Jepsen or Maelstrom (inferred from the operations; override with --model or --checker)';
 
+/** Maelstrom heals all faults and waits this long before its final reads. */
+const RECOVERY_NS = 10e9;
+
 /** Returns whether one of Maelstrom's workloads only has to converge, although its operations do not show that. */
 export function isConvergent(workload: string | undefined): boolean {
   return workload === 'g-set' || workload === 'g-counter' || workload === 'pn-counter';
@@ -39,7 +42,10 @@ export function withDefaultChecker(
   // Maelstrom's workloads allow stale reads, even if the run was cut short before it showed one.
   const mayBeStale = isConvergent(workload) || surveyEvents(events).names.has('broadcast');
   const stale = mayBeStale && { staleReads: true };
-  const header = { ...history.header, checks: [check], ...stale };
+  const recovery = (workload === 'g-set' || workload === 'broadcast') && {
+    recoveryNs: RECOVERY_NS,
+  };
+  const header = { ...history.header, checks: [check], ...stale, ...recovery };
   if (check !== 'set-full') return { history: { ...history, header }, notes: [note] };
   let duplicateReads = 0;
   const plain = events.map((event): HistoryEvent => {

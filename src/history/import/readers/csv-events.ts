@@ -78,6 +78,11 @@ export class CsvEvents {
     this.rows = new Rows(sink, map);
   }
 
+  /** Whether the table is Jepsen's `history.txt` with another separator. */
+  get isTextForm(): boolean {
+    return this.#header?.columns.hasJepsenNames === true && this.#header.names === undefined;
+  }
+
   /** Consumes one line of the table. `number` is its line number, which defaults to the one after the previous line. */
   line(text: string, number = this.#line + 1): void {
     this.#line = number;

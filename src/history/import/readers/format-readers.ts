@@ -28,30 +28,29 @@ export function createFormatReader(
   map: ColumnMap | undefined,
 ): FormatReader {
   if (format === 'jsonl') return createJsonLinesReader(parser);
-  const fields = new NamedFields(parser, map);
-  const reader = createExternalReader(format, parser, fields, map);
+  const reader = createExternalReader(format, parser, map);
   return {
     ...reader,
     reserve: (fraction) => parser.reserve(fraction),
     finish(last) {
       reader.push(last);
       reader.finish();
-      return {
-        ...parser.finish(''),
-        ...(format === 'log' && fields.count === 0 && { isTextForm: true }),
-      };
+      return { ...parser.finish(''), ...(reader.isTextForm?.() === true && { isTextForm: true }) };
     },
   };
 }
 
-type ExternalReader = Omit<FormatReader, 'finish' | 'reserve'> & { finish(): void };
+type ExternalReader = Omit<FormatReader, 'finish' | 'reserve'> & {
+  finish(): void;
+  isTextForm?(): boolean;
+};
 
 function createExternalReader(
   format: Exclude<Format, 'jsonl'>,
   parser: HistoryParser,
-  fields: NamedFields,
   map: ColumnMap | undefined,
 ): ExternalReader {
+  const fields = new NamedFields(parser, map);
   switch (format) {
     case 'edn':
     case 'reformatted':
@@ -80,6 +79,7 @@ function createExternalReader(
         ...byLine(table),
         countEvents: () => table.rows.count,
         finish: () => table.finish(),
+        isTextForm: () => table.isTextForm,
       };
     }
     case 'plume': {
@@ -92,6 +92,7 @@ function createExternalReader(
         ...byLine(log),
         countEvents: () => log.count,
         finish: () => log.finish(NO_EVENTS_MESSAGE),
+        isTextForm: () => fields.count === 0,
       };
     }
   }
