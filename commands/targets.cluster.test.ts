@@ -1,6 +1,6 @@
 /** Starts, exercises and checks each built-in target that is installed on this machine. */
 import { spawnSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { selectVariants } from '../src/base/cases.case.ts';
@@ -53,6 +53,26 @@ test.for(selected)('$name', async ({ name, path, version }, { skip }) => {
   expect(results.build).toMatchObject({ path, version });
   expect(results.faults.every(({ bitten }) => bitten)).toBe(true);
 });
+
+test.runIf(isInstalled('redis'))(
+  'omits the caveat about a failover from a run without one, except in its plan',
+  async () => {
+    // A single node has no replica to promote, and loses its data because it has no AOF.
+    const line = `fuzz --target redis --nodes 1 --runtime process --workload set --rate 100 --time-limit 3 --failover 0.5 --nemesis kill:all --nemesis-after append --arg=--appendonly --arg=no --seed 1 --store ${dir}/single`;
+    const summary = await start(line.split(' '), { HERMES_STATE: join(dir, 'state') }).ended;
+    const run = join(dir, 'single', 'latest');
+    const read = (file: string): string => readFileSync(join(run, file), 'utf8');
+    const checked = await start(['check', run, '--no-report']).ended;
+    expect([summary.code, checked.code]).toEqual([1, 1]);
+    expect(JSON.parse(read('results.json'))).toMatchObject({ noFailover: true });
+    expect(read('plan.json')).toContain('Sentinel manual');
+    // The progress lines before the verdict keep the caveat, because a failover is still possible then.
+    const verdict = summary.stdout.slice(summary.stdout.search(/^✘ invalid/m));
+    expect(verdict).toMatch(/^✘ invalid/);
+    for (const text of [verdict, checked.stdout, read('results.json'), read('report.html')])
+      expect(text).not.toMatch(/not a bug|--mode no-failover|redis-lost-writes|probably a bug/);
+  },
+);
 
 test.runIf(isInstalled('redis') && (await dockerSkipReason()) === undefined)(
   'runs a target in containers, using an image built from its packages',

@@ -77,6 +77,31 @@ test.each([':0', LOADING])(
   },
 );
 
+test.each([
+  [false, ['0', '0'], 'slave'],
+  [true, ['0', '1'], 'slave'],
+  [true, ['0', '0'], 'master'],
+  [true, ['0', undefined], 'slave'],
+])('a failover is possible: %s, with epochs %j and a second %s', async (expected, epochs, role) => {
+  const places = await Promise.all(
+    epochs.map(async (epoch, i) => {
+      const { name, host, port } = await server({
+        SENTINEL: `*2\r\n$12\r\nconfig-epoch\r\n$1\r\n${epoch}`,
+        ROLE: `*1\r\n${i === 0 || role === 'master' ? '$6\r\nmaster' : '$5\r\nslave'}`,
+      });
+      return {
+        name,
+        host,
+        outside: host,
+        ports: { client: port, ...(epoch && { sentinel: port }) },
+      };
+    }),
+  );
+  expect(await redis.failoverCaveat?.applies([{ places } as unknown as NodeInfo], signal)).toBe(
+    expected,
+  );
+});
+
 test('reports a mismatch if the key of a compare-and-set changes before EXEC', async () => {
   const node = await server({ GET: '$1\r\n1', EXEC: '*-1' });
   const cas = { f: 'cas', key: 1, value: [1, 2] };

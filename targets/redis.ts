@@ -18,7 +18,7 @@ import {
 import type { Address } from './shared/message-client.ts';
 import { keyPrefix } from './shared/key-prefix.ts';
 import { isLockOperation, RedisLocks } from './redis/locks.ts';
-import { MODES, NO_FAILOVER, OPERATIONS } from './redis/modes.ts';
+import { FAILOVER_CAVEAT, MODES, NO_FAILOVER, OPERATIONS } from './redis/modes.ts';
 import {
   awaitReplica,
   deleteMatching,
@@ -76,6 +76,7 @@ export function withSentinel(name: string, mode = 'primary'): Target {
     dataFiles: ['appendonlydir/*.aof', 'appendonlydir/*.rdb'],
     failoverMs: 3_000,
     fixedLeader: mode === NO_FAILOVER.name,
+    failoverCaveat: { text: FAILOVER_CAVEAT, applies: mayHaveFailedOver },
     survives: { data: 'disk' },
     knobs: listKnobs,
     maintenance: {
@@ -203,6 +204,25 @@ async function armSentinel({ name, places = [] }: NodeInfo, signal: AbortSignal)
   }
   const setting = ['down-after-milliseconds', String(DOWN_AFTER_MS)];
   await sendCommand({ host, port }, ['SENTINEL', 'SET', 'main', ...setting], signal);
+}
+
+/**
+ * A sentinel raises and persists its configuration epoch before it refers clients to a promoted replica. An aborted
+ * failover leaves the epoch at 0 but may leave a second primary, so the roles must be the initial ones too.
+ */
+async function mayHaveFailedOver(
+  nodes: readonly NodeInfo[],
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { places = [] } = nodes[0] as NodeInfo;
+  const changes = places.map(async ({ outside: host, ports: { client = 0, sentinel } }, i) => {
+    if (sentinel === undefined) return true;
+    const command = ['SENTINEL', 'MASTER', 'main'];
+    const fields = await sendCommand({ host, port: sentinel }, command, signal);
+    const [role] = await sendCommand({ host, port: client }, ['ROLE'], signal);
+    return fields[fields.indexOf('config-epoch') + 1] !== '0' || (role === 'master') !== (i === 0);
+  });
+  return places.length === 0 || (await Promise.all(changes)).includes(true);
 }
 
 function sentinelId(name: string): string {

@@ -67,7 +67,6 @@ A system's first mode is its default.
 Consistency models apply to the transactional workloads, and \`kafka\`, \`total-queue\`, \`watch\`, \`long-fork\` and
 \`list-after-write\` to their own.
 
-\`hermes hunt\` avoids whatever has a [caveat](../guides/concepts.md#modes-promises-and-caveats).
 The *crash faults* are ${CRASH_FAULTS}.`;
 
 interface Caveat {

@@ -87,6 +87,14 @@ export interface Target<V = Value> {
   /** Whether the system has no failover. Otherwise, a pass is weak if no fault made the leader change. */
   readonly fixedLeader?: boolean;
   /**
+   * A caveat of the modes that concerns only failovers. hermes omits it from the results of a run if `applies` resolves
+   * to false at the end, which it must do only if the nodes prove that no failover has occurred.
+   */
+  readonly failoverCaveat?: {
+    readonly text: string;
+    applies(nodes: readonly NodeInfo[], signal: AbortSignal): Promise<boolean>;
+  };
+  /**
    * Whether only the leader serves requests. The other nodes must still be `ready`, and their clients should throw
    * `Unavailable`. hermes finds the leader by its responses.
    */

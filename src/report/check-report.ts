@@ -8,6 +8,7 @@ import {
   type FileFailure,
 } from '../checkers/analyze/check-argument.ts';
 import type { CheckDocument } from '../checkers/analyze/check-document.ts';
+import { narrowPlan } from '../runner/plan/caveat.ts';
 import type { Plan } from '../runner/plan/plan.ts';
 import type { Results } from '../runner/run/results.ts';
 import type { Line } from './text.ts';
@@ -70,7 +71,7 @@ export async function readFailureContext({ located, checked }: FileReport): Prom
   const plan = await readDocument<Plan>(located.run.plan);
   if (plan?.format !== 'hermes-plan/1') return [];
   const results = await readDocument<Results>(located.run.results);
-  return describeFailureContext(plan, verdict.anomalies, results?.anomalies);
+  return describeFailureContext(narrowPlan(plan, results), verdict.anomalies, results?.anomalies);
 }
 
 export function reportText(

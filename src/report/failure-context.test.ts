@@ -75,6 +75,15 @@ test('a caveat comes first, and does not excuse a crash', () => {
   expect(describeRedis('crash')).toMatch(/^resembles: no finding/);
 });
 
+test.each(['default', 'wait'])('a run in %s mode without a failover resembles none', (name) => {
+  const describeRedis = (more: object): string =>
+    describeRun('redis 7.0.15', ['lost'], { mode: { name }, ...more });
+  expect(describeRedis({})).toMatch(/^resembles: redis-(lost-writes|wait)/);
+  expect(describeRedis({ noFailover: true })).toContain('probably a bug');
+  const lazy = { faults: [{ kind: 'power' }], args: ['--appendfsync', 'everysec'] };
+  expect(describeRedis({ ...lazy, noFailover: true })).toMatch(/^resembles: redis-everysec/);
+});
+
 test("does not blame a system for the user's own checks, or one without findings", () => {
   const workload = { name: 'seats', isTest: true };
   expect(describeRun('postgres 15', ['assertion'], { workload })).toBe('');

@@ -1,7 +1,7 @@
 /** Says whether a failure is documented behaviour, a known bug or neither, and what to do next. */
 import { isCrash } from '../checkers/signature.ts';
 import type { Anomaly } from '../checkers/verdict.ts';
-import { findCaveat } from '../runner/plan/caveat.ts';
+import { findCaveat, type NarrowedPlan } from '../runner/plan/caveat.ts';
 import type { Plan } from '../runner/plan/plan.ts';
 import type { KnownAnomaly } from '../search/findings/finding.ts';
 import { findFix, hasFindings, listResemblingFindings } from '../search/findings/resemblance.ts';
@@ -19,7 +19,7 @@ const USER_LIMITS: readonly string[] = ['outage', 'log-pattern'];
  * the anomalies that the run itself found, because a later check may demand more than the system promises.
  */
 export function describeFailureContext(
-  plan: Plan,
+  plan: NarrowedPlan,
   anomalies: AnomalyTypes,
   ofRun: AnomalyTypes = anomalies,
 ): Line[] {
@@ -34,7 +34,7 @@ export function describeFailureContext(
 }
 
 /** Returns the caveat and the resembling findings, if there are any. */
-export function describeKnownCauses(plan: Plan, anomalies: AnomalyTypes): Line[] {
+export function describeKnownCauses(plan: NarrowedPlan, anomalies: AnomalyTypes): Line[] {
   const caveat = describeCaveat(plan, anomalies);
   const findings = listResemblingFindings(plan, anomalies.filter(isExcusable)).slice(
     0,

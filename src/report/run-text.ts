@@ -11,6 +11,7 @@ import { formatExitGroup } from '../runner/run/excused-exits.ts';
 import type { Results } from '../runner/run/results.ts';
 import type { KindAvailability } from '../runner/run/availability.ts';
 import { listMaintenanceLines, listStepLines } from './disk-steps.ts';
+import { narrowPlan } from '../runner/plan/caveat.ts';
 import { describeFailureContext } from './failure-context.ts';
 import { describeDeferred, describeOnlineViolation } from './online-check-text.ts';
 import { aligned, labelled, labelRows, type Line, wantsColor, withText } from './text.ts';
@@ -40,7 +41,10 @@ export function formatRun(
   return verdictText({
     verdict,
     history,
-    context: verdict.valid === false ? describeFailureContext(plan, verdict.anomalies) : [],
+    context:
+      verdict.valid === false
+        ? describeFailureContext(narrowPlan(plan, results), verdict.anomalies)
+        : [],
     more: runLines(results, options),
     color: wantsColor(process.stdout, process.env),
     verbose: options.verbose === true,

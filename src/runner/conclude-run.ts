@@ -25,6 +25,8 @@ import { nameDiskSteps } from './run/name-disk-steps.ts';
 import { readSamples } from './run/read-samples.ts';
 import { makeResults, type Results } from './run/results.ts';
 import { hasHandovers } from '../nemesis/fault.ts';
+import { narrowPlan } from './plan/caveat.ts';
+import { ruleOutFailover } from './run/rule-out-failover.ts';
 import { findModeTarget } from './plan/plan-context.ts';
 import { isFailedRecovery } from './run/unknown-reasons.ts';
 import { listUntestedFaults } from './run/untested-faults.ts';
@@ -44,6 +46,8 @@ export async function concludeRun(
   // The logs are read while the nodes still run, because hermes' own shutdown of the cluster is not under test.
   const panics = await attempts.try("reading the nodes' logs", () => collectPanics(run, runRecord));
   const tails = logTails(directory.nodes);
+  const target = findModeTarget(plan.mode?.name, run.setup.context);
+  const failover = await ruleOutFailover(plan, runRecord, target, opened?.system.infos);
   // A server may print a long crash report after the line that names the cause.
   const spaceReports = mayExhaustSpace(plan)
     ? [...new Set(history.events.map(({ error }) => error)), logTails(directory.nodes, Infinity)]
@@ -90,7 +94,7 @@ export async function concludeRun(
   const samples = needsSamples ? await readSamples(directory.events).catch(() => []) : [];
   const chartInput: ChartInput = { plan, history, samples };
   const results = makeResults({
-    plan,
+    plan: narrowPlan(plan, failover),
     verdict,
     runRecord,
     events: history.events,
@@ -110,7 +114,7 @@ export async function concludeRun(
         : `hermes replay ${directory.dir}`,
     left: stopResult?.left ?? [],
     logs: isFailedRecovery(verdict) ? tails : undefined,
-    fixedLeader: findModeTarget(plan.mode?.name, context).fixedLeader,
+    fixedLeader: target.fixedLeader,
     untested:
       verdict.valid === true ? listUntestedFaults(plan, runRecord.faults, context) : undefined,
   });

@@ -2,13 +2,13 @@
 import type { Mode } from '../../src/cluster/target-api.ts';
 import { onlyAcknowledgedWrites, OUTAGES, underFaults } from '../shared/fault-caveats.ts';
 
+export const FAILOVER_CAVEAT =
+  'This is probably not a bug: the Sentinel manual documents that a failover may lose acknowledged writes, even with WAIT.';
+
 const promises = ['linearizable'];
 const faultCaveats = {
   // Sentinel's timeout may be as short as a second, so a slow node or a reset connection can cause a failover too.
-  ...underFaults(
-    [...OUTAGES, 'link', 'throttle', 'disk', 'disconnect'],
-    'This is probably not a bug: the Sentinel manual documents that a failover may lose acknowledged writes, even with WAIT.',
-  ),
+  ...underFaults([...OUTAGES, 'link', 'throttle', 'disk', 'disconnect'], FAILOVER_CAVEAT),
   ...onlyAcknowledgedWrites('Redis'),
 };
 const workloadCaveats = {

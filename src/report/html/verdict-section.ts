@@ -26,6 +26,7 @@ import {
   listExitRows,
   listReactions,
 } from '../run-text.ts';
+import { narrowPlan } from '../../runner/plan/caveat.ts';
 import { describeFailureContext } from '../failure-context.ts';
 import { verdictSign } from '../verdict-sign.ts';
 import { headline, describeValid, validLabel } from '../verdict-text.ts';
@@ -91,7 +92,8 @@ export function verdictSection(input: ReportInput): Html {
 
 function renderContext({ plan, verdict, results }: ReportInput): Html | undefined {
   if (plan === undefined || verdict.valid !== false) return undefined;
-  const rows = describeFailureContext(plan, verdict.anomalies, results?.anomalies).map(
+  const narrowed = narrowPlan(plan, results);
+  const rows = describeFailureContext(narrowed, verdict.anomalies, results?.anomalies).map(
     ([label, text]) =>
       html`<dt>${label}</dt>
         <dd>

@@ -86,6 +86,13 @@ export function planCaveat(
   return `${caveat} With --mode ${other.name}${since}${settings}, the run should pass.`;
 }
 
+/** Removes a sentence from the result of `planCaveat`. The advice to try another mode is no caveat by itself. */
+export function removeCaveat(caveat: string, sentence: string): string | undefined {
+  const parts = caveat.split(sentence).map((part) => part.trim());
+  const rest = parts.join(' ').trim();
+  return rest === '' || rest.startsWith('With --mode ') ? undefined : rest;
+}
+
 function joinCaveats(
   mode: Mode,
   request: PlanRequest,

@@ -15,7 +15,7 @@ import { type FaultRecord, formatFaultRecord, measureFaultMs } from './fault-rec
 import { countEpisodes, type EpisodeResults, findDefaultsNs } from './episodes.ts';
 import { countHandovers } from './conditions/takeover.ts';
 import { given } from '../../base/given.ts';
-import { findCaveat } from '../plan/caveat.ts';
+import { type FailoverResults, findCaveat, type NarrowedPlan } from '../plan/caveat.ts';
 import type { Plan } from '../plan/plan.ts';
 import {
   type FaultAvailability,
@@ -98,7 +98,10 @@ type PlanFields =
   | 'regions';
 
 export interface Results
-  extends VerdictDocument, Pick<Plan, PlanFields | 'owedFaults' | 'skipped' | 'caveat' | 'knobs'> {
+  extends
+    VerdictDocument,
+    FailoverResults,
+    Pick<Plan, PlanFields | 'owedFaults' | 'skipped' | 'knobs'> {
   readonly workload: string;
   /** Set if the workload is a test file. */
   readonly isTest?: true;
@@ -194,7 +197,7 @@ export type RunOutcome = Pick<
 >;
 
 export interface ResultParts {
-  readonly plan: Plan;
+  readonly plan: NarrowedPlan;
   readonly verdict: Verdict;
   readonly runRecord: RunRecord;
   readonly events: readonly HistoryEvent[];
@@ -231,6 +234,7 @@ export function makeResults(parts: ResultParts): Results {
     ...verdictPart(verdict),
     evidence: verdict.valid === false ? evidenceOf(verdict.anomalies, events) : [],
     ...given({ caveat: findCaveat(plan, verdict.valid === false ? verdict.anomalies : []) }),
+    ...given({ noFailover: plan.noFailover }),
     seed: plan.seed,
     workload: plan.workload.name,
     system: plan.system,

@@ -58,6 +58,7 @@ export const TARGET_MEMBERS: Members<Target> = {
   leader: 'function?',
   isLeaderless: 'function?',
   fixedLeader: 'boolean?',
+  failoverCaveat: 'object?',
   leaderOnly: 'boolean?',
   dynamicQuorum: 'boolean?',
   detectDynamicQuorum: 'function?',

@@ -43,6 +43,8 @@ export interface FindingScope {
   readonly workloads?: readonly string[];
   /** The kinds of faults, of which the run must have one. */
   readonly faults?: readonly string[];
+  /** Whether the finding is ruled out for a run that is known to have had no failover. */
+  readonly needsFailover?: true;
   /** A part of the server's arguments, in which hyphens stand for underscores too. */
   readonly setting?: string;
 }

@@ -1,11 +1,12 @@
 /** Selects the findings that a failure resembles. A resemblance is only a hint, so it never affects a verdict. */
 import type { Anomaly } from '../../checkers/verdict.ts';
+import type { NarrowedPlan } from '../../runner/plan/caveat.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { FindingScope, KnownAnomaly } from './finding.ts';
 import { SYSTEM_FINDINGS, UNREPRODUCED_BUGS } from './system-findings.ts';
 
 export function listResemblingFindings(
-  plan: Plan,
+  plan: NarrowedPlan,
   anomalies: readonly Pick<Anomaly, 'type'>[],
 ): KnownAnomaly[] {
   return [...UNREPRODUCED_BUGS, ...SYSTEM_FINDINGS].filter(
@@ -40,7 +41,7 @@ function isAffected(
   return unfixedIn === undefined || !precedes(unfixedIn, version);
 }
 
-function isInScope(plan: Plan, scope: FindingScope): boolean {
+function isInScope(plan: NarrowedPlan, scope: FindingScope): boolean {
   const { system, build, mode, workload, args = [] } = plan;
   const { systems, modes, workloads, faults, setting = '' } = scope;
   return (
@@ -49,6 +50,7 @@ function isInScope(plan: Plan, scope: FindingScope): boolean {
     (modes === undefined || modes.includes(mode?.name ?? 'default')) &&
     (workloads === undefined || workloads.includes(workload.name)) &&
     (faults === undefined || plan.faults.some(({ kind }) => faults.includes(kind))) &&
+    !(scope.needsFailover && plan.noFailover) &&
     args.join(' ').replaceAll('_', '-').includes(setting)
   );
 }

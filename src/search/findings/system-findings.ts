@@ -6,7 +6,7 @@ import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { DURABILITY_FINDINGS } from './durability-findings.ts';
-import { type Finding, type KnownAnomaly, LOSSES, OUTAGES } from './finding.ts';
+import { type Finding, type FindingScope, type KnownAnomaly, LOSSES, OUTAGES } from './finding.ts';
 import { NATS_FINDINGS } from './nats-findings.ts';
 
 const STALE_READ_FLAGS = '--expect linearizable --workload register';
@@ -32,6 +32,12 @@ const LAGGING_MEMBER_FLAGS =
 const CRASHES =
   '--keys 2 --concurrency 6 --rate 30 --time-limit 30 --nemesis kill:all --nemesis-after compact';
 
+const SENTINEL_FAILOVER: FindingScope = {
+  systems: ['redis', 'valkey'],
+  anomalies: LOSSES,
+  faults: OUTAGES,
+  needsFailover: true,
+};
 const CLOCK_JUMP_FLAGS =
   '--nodes 1 --workload lock --keys 1 --ops-per-key 0 --time-limit 6 --failover 0.5 --nemesis clock:skew --nemesis-interval 1';
 
@@ -226,7 +232,7 @@ export const SYSTEM_FINDINGS: readonly Finding[] = [
     promise: 'acknowledged writes are kept on a best-effort basis',
     seen: 'a failover loses acknowledged writes; without a failover none is lost',
     status: 'documented trade-off',
-    scope: { systems: ['redis', 'valkey'], anomalies: LOSSES, modes: ['default'], faults: OUTAGES },
+    scope: { ...SENTINEL_FAILOVER, modes: ['default'] },
     source: 'https://aphyr.com/posts/283-jepsen-redis',
     run: '--target redis --workload set --rate 200 --time-limit 12 --nemesis partition:leader',
     holds: '--target redis --workload set --rate 200 --time-limit 12 --nemesis none',
@@ -238,7 +244,7 @@ export const SYSTEM_FINDINGS: readonly Finding[] = [
     promise: 'WAIT confirms that a replica has received the write',
     seen: 'values that were read are still lost in a failover',
     status: 'documented trade-off',
-    scope: { systems: ['redis', 'valkey'], anomalies: LOSSES, modes: ['wait'], faults: OUTAGES },
+    scope: { ...SENTINEL_FAILOVER, modes: ['wait'] },
     source: 'https://aphyr.com/posts/307-call-me-maybe-redis-redux',
     run: '--target redis --mode wait --workload set --rate 200 --time-limit 12 --nemesis partition:leader',
     holds: '--target redis --mode wait --workload set --rate 200 --time-limit 12 --nemesis none',

@@ -20,6 +20,7 @@ import type { RoundRun, RoundRunner } from './round-runner.ts';
 import { declaresDurability } from '../../runner/plan/plan-context.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import { makePlan } from '../../runner/plan/make-plan.ts';
+import { narrowPlan } from '../../runner/plan/caveat.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { TestSetup } from '../../runner/setup/test-setup.ts';
 import { prepareTest } from '../../extensions/extensions.ts';
@@ -144,8 +145,9 @@ async function record(
       }
       const { faults, diskSteps, excusedExits, left, recorder } = result.results;
       const leaderChanges = countFailovers(result.results);
+      const plan = narrowPlan(result.plan, result.results);
       const run = withoutShared(
-        classifyRun({ ...result, faults, diskSteps, excusedExits, leaderChanges }, task),
+        classifyRun({ ...result, plan, faults, diskSteps, excusedExits, leaderChanges }, task),
         outcomes.map((each) => each.run),
       );
       const cuts = cutNewFailures(result, run, (runs[i] as RoundRun).setup, task);
