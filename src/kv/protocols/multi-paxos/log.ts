@@ -60,17 +60,17 @@ export function commitTo(s: PaxosState, slot: number): void {
 /**
  * PX-10: recovers a configuration change whose snapshot had not reached the disk. A value is accepted only after all
  * earlier slots match the leader's log, and is proposed only after the slot one window before it was chosen. This log
- * therefore holds the chosen values of all slots but the last window.
+ * therefore holds the chosen values of all slots but the last window. Only those that the change needs are committed,
+ * because the window may have been larger when the later ones were accepted.
  */
 export function recoverConfiguration(s: PaxosState): void {
-  const chosen = lastIndex(s) - getWindow(s);
-  const lastSettledChange = chosen - getWindow(s) + 1;
-  const hasLostChange =
-    (s.commit < lastOldConfigSlot(s) && s.changed <= lastSettledChange) ||
-    s.entries.some(
-      ({ members }, i) => members !== undefined && s.base.index + i < lastSettledChange,
-    );
-  if (hasLostChange) commitTo(s, chosen);
+  const window = getWindow(s);
+  const lastSettledChange = lastIndex(s) - 2 * window + 1;
+  const position = s.entries.findLastIndex(
+    ({ members }, i) => members !== undefined && s.base.index + i < lastSettledChange,
+  );
+  const changed = position < 0 ? s.changed : s.base.index + position + 1;
+  if (changed > 0 && changed <= lastSettledChange) commitTo(s, changed + window - 1);
 }
 
 /** PX-10: applies the configuration changes among the slots that were committed after `after`. */

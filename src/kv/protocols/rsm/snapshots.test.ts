@@ -10,11 +10,12 @@ import { Network } from '../../sim/network.ts';
 import { simulate } from '../../sim/simulate.case.ts';
 import { NO_DEADLINE } from '../../sim/step.ts';
 import { World } from '../../sim/world.ts';
-import type { Effects } from '../machine.ts';
+import { type Effects, NO_EFFECTS } from '../machine.ts';
 import { checkerFor, generateScenario } from '../protocol.case.ts';
 import { type Protocol, scaledTiming } from '../protocol.ts';
 import { loadProtocol } from '../protocols.ts';
 import { LOG_PROTOCOLS } from './log-protocols.ts';
+import { initialMembers } from './members.ts';
 import { type IncomingSnapshot, addChunk, finishSnapshot } from './snapshots.ts';
 import type { LogState } from './state.ts';
 import { type Store, encodeStore, newStore, readStore } from './store.ts';
@@ -143,4 +144,19 @@ describe.each([...LOG_PROTOCOLS])('%s with a large store', (name) => {
     const [first, second] = [s, loaded].map(({ store }) => toBytes(encodeStore(store)));
     expect(Buffer.compare(first as Uint8Array, second as Uint8Array)).toBe(0);
   });
+});
+
+test('paxos recovers a change without committing slots that a larger window left undecided', () => {
+  const protocol = loadProtocol('paxos') as Protocol;
+  const timing = scaledTiming(protocol);
+  const world = { nodes: 3, timing, options: { window: 4 }, bugs: [], seed: 1, keys: [] };
+  const { config } = new World(protocol, world).hosts[0]?.state as LogState;
+  const members = { ...initialMembers([0, 1]), epoch: 1 };
+  // With the default window of 256, the slots after 344 may not have been chosen.
+  const records = Array.from({ length: 600 }, (_, i) => {
+    return { kind: 'entry', index: i + 1, entry: { term: 1, ...(i === 0 && { members }) } };
+  });
+  const s = protocol.machine.init(config, { incarnation: 2, records }, 0, NO_EFFECTS) as LogState;
+  expect(protocol.machine.status(s, 0).epoch).toBe(1);
+  expect(s.commit).toBeLessThanOrEqual(344);
 });
