@@ -40,6 +40,8 @@ const NEW_LOG = 'log.new';
 const SYNC_BYTES = 4 * 1024 * 1024;
 /** A compaction runs at full speed if nothing has been appended for this time. */
 const IDLE_MS = 100;
+/** Appends wait while they are this far ahead of a compaction, so that its backlog cannot outgrow the snapshot. */
+const MAX_LAG_BYTES = 4 * 1024 * 1024;
 
 export class FileLog implements ReplicaLog {
   readonly #dir: string;
@@ -50,6 +52,8 @@ export class FileLog implements ReplicaLog {
   #appendedMs = -Infinity;
   /** The groups that were appended during a compaction, and that the new file still lacks. */
   #backlog: Buffer[] | undefined;
+  /** The bytes appended since a large group was started, less those of it that have been written. */
+  #lagBytes: number | undefined;
   /** Settles when the last append, or the final step of a compaction, has ended. */
   #lock: Promise<unknown> = Promise.resolve();
 
@@ -81,12 +85,14 @@ export class FileLog implements ReplicaLog {
 
   async append({ records, last }: LogGroup): Promise<void> {
     const bytes = encodeGroup(records, last);
+    while ((this.#lagBytes ?? 0) > MAX_LAG_BYTES) await sleep(1);
     await this.#exclusively(async () => {
       const file = this.#file as LogFile;
       await file.write(bytes, this.#end);
       this.#end += bytes.length;
       await file.sync();
       this.#backlog?.push(bytes);
+      if (this.#lagBytes !== undefined) this.#lagBytes += bytes.length;
       this.#appendedMs = performance.now();
     });
   }
@@ -104,7 +110,11 @@ export class FileLog implements ReplicaLog {
   }
 
   async #switchTo(file: LogFile, group: LogGroup | LargeGroup, backlog: Buffer[]): Promise<void> {
-    let end = await writeGroup(file, group, () => performance.now() - this.#appendedMs < IDLE_MS);
+    this.#lagBytes = 0;
+    let end = await writeGroup(file, group, (sliceBytes) => {
+      this.#lagBytes = (this.#lagBytes ?? 0) - sliceBytes;
+      return this.#lagBytes < 0 && performance.now() - this.#appendedMs < IDLE_MS;
+    }).finally(() => (this.#lagBytes = undefined));
     const copyBacklog = async (): Promise<void> => {
       if (backlog.length === 0) return;
       const bytes = Buffer.concat(backlog.splice(0));
@@ -138,7 +148,7 @@ export class FileLog implements ReplicaLog {
 async function writeGroup(
   file: LogFile,
   group: LogGroup | LargeGroup,
-  hasAppends: () => boolean,
+  shouldPause: (sliceBytes: number) => boolean,
 ): Promise<number> {
   if (!('first' in group)) {
     const bytes = encodeGroup(group.records, group.last);
@@ -157,7 +167,7 @@ async function writeGroup(
       await file.sync();
       syncedSize = size;
     }
-    const pauseMs = hasAppends() ? pacer.charge(performance.now() - startMs) : 0;
+    const pauseMs = shouldPause(bytes.length) ? pacer.charge(performance.now() - startMs) : 0;
     if (pauseMs > 0) await sleep(pauseMs);
     startMs = performance.now();
   }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
 import { type LargeRecord, encodeGroup, readLog } from './log-file.ts';
-import { type LogFile, type OpenFile, openLogFile } from './file-log.ts';
+import { type LogFile, type OpenFile, changeFile, openLogFile } from './file-log.ts';
 import { Storage } from './storage.ts';
 
 let dir: string;
@@ -187,6 +187,23 @@ describe('a large checkpoint', () => {
     expect(await read()).toMatchObject({ last: storage.lastLsn, cutBytes: 0 });
     expect(seen.discarded).toBe(1);
     expect(seen.largestRead).toBeLessThan(BODY.length / 4);
+  });
+
+  test('that falls behind the appends delays them, so that its backlog is bounded', async () => {
+    const { storage, first, seen, gate, append } = await openGated();
+    storage.checkpoint([], first, true);
+    await append('a');
+    while (seen.blockedWrites === 0) await turn();
+    await append('b'.repeat(5_000_000));
+    const { durableLsn } = storage;
+    const appended = append('c');
+    // An append that was not delayed would end before these syncs.
+    for (let i = 0; i < 5; i++) await changeFile(log(), 'r+');
+    expect(storage.durableLsn).toBe(durableLsn);
+    gate.resolve();
+    await appended;
+    await storage.close();
+    expect((await readDisk()).map((record) => record[0])).toEqual(['l', 'a', 'b', 'c']);
   });
 
   test('that is not redundant delays later records, and follows a compaction in progress', async () => {
