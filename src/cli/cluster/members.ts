@@ -181,7 +181,9 @@ function progressKey(status: NodeStatus | undefined): string {
     : `${status.state} ${status.epoch} ${status.incarnation} ${status.transfer?.keys} ${status.transfer?.progress}`;
 }
 
-function describePhase(status: NodeStatus | undefined): string {
+export function describePhase(status: Pick<NodeStatus, 'state' | 'transfer'> | undefined): string {
+  // A node of a log-based protocol receives a snapshot before it learns of any view that includes it.
+  if (status?.transfer && status.transfer.keys < status.transfer.of) return 'copying the data';
   switch (status?.state) {
     case undefined:
       return 'waiting for the node to respond';

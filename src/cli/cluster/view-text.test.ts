@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { NodeStatus } from '../../base/operation.ts';
+import { describePhase } from './members.ts';
 import {
   formatAcceptors,
   latestStatus,
@@ -53,4 +54,11 @@ test('reports the quorum and how many voters may fail after some are removed', (
     '4 of 5 voters remain (n1 n3 n4 n5): 1 of them may be down',
   );
   expect(formatAcceptors(five, ['n2', 'n3'])).toContain('all of them must be up');
+});
+
+test('a node that receives a snapshot is copying the data although it is not a member yet', () => {
+  const describe = (keys: number, of: number): string =>
+    describePhase({ state: 'not-member', transfer: { keys, of } });
+  expect(describe(0, 0)).toBe('waiting for a view that includes the node');
+  expect(describe(25, 100)).toBe('copying the data');
 });
