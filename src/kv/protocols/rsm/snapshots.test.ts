@@ -150,7 +150,8 @@ test('paxos recovers a change without committing slots that a larger window left
   const protocol = loadProtocol('paxos') as Protocol;
   const timing = scaledTiming(protocol);
   const world = { nodes: 3, timing, options: { window: 4 }, bugs: [], seed: 1, keys: [] };
-  const { config } = new World(protocol, world).hosts[0]?.state as LogState;
+  const host = new World(protocol, world).hosts[0];
+  const { config } = host!.state as LogState;
   const members = { ...initialMembers([0, 1]), epoch: 1 };
   // With the default window of 256, the slots after 344 may not have been chosen.
   const records = Array.from({ length: 600 }, (_, i) => {
