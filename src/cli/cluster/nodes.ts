@@ -179,9 +179,11 @@ async function describeRestartedNode(
       const view = epoch === 0 ? '' : ` in view ${epoch}`;
       return `, incarnation ${incarnation}: serving${view} with ${plural(status.keys['all'] ?? 0, 'key')}`;
     }
-    // A restarted node may report a configuration from before it joined, until it has heard from a leader.
+    // Restarted nodes report a configuration from before this one joined, until they have applied their logs.
+    const mayBeApplying = !description.left.includes(name) && performance.now() <= end;
     const isStale =
-      state === 'left' && (await fetchVoters(description, target)).members.includes(name);
+      state === 'left' &&
+      (mayBeApplying || (await fetchVoters(description, target)).members.includes(name));
     if (state === 'left' && !isStale)
       return `, incarnation ${incarnation}: it has left the cluster; to rejoin: hermes cluster join --node ${name}${nameFlag(cluster)}`;
     if (state === 'lost') {
