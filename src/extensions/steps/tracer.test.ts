@@ -119,3 +119,12 @@ test.each([
   const kills = sim.tracer.shapes.listCandidates().filter(({ trap }) => trap.kind === 'kill');
   expect(kills.map(({ trap }) => trap.point.replace(/.* /, '')).toSorted()).toEqual(expected);
 });
+
+test('a worker whose writes name no key gets its crashes, although an observation is always in flight', async () => {
+  const sim = new Simulation();
+  void sim.observations.track(1, () => new Promise(() => {}));
+  for (let turn = 0; turn < 4; turn++)
+    await sim.run(sim.sendAll('worker', 'CLAIM 7', 'FINISH 7').then(() => sim.sleep(300)));
+  const kills = sim.tracer.shapes.listCandidates().filter(({ trap }) => trap.kind === 'kill');
+  expect(kills.map(({ trap }) => trap.point.replace(/.* /, ''))).toContain('FINISH');
+});

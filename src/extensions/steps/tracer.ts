@@ -183,10 +183,10 @@ export class Tracer implements LinkListener {
       chunk.toString('latin1', 0, MAX_SCANNED_BYTES) + (side === 'request' ? request.text : '');
     const mentions = Array.from(content.matchAll(this.#mention), ([, key]) => Number(key));
     const keys = [...new Set(mentions)];
-    const { clock, isUndisturbed, mayBeObserved } = this.#options;
+    const { clock, isUndisturbed } = this.#options;
     const message = { step, side, content, keys, timeMs: clock.nowMs(), ...this.#classify(step) };
     this.#followKeys(message);
-    this.shapes.take(message, isUndisturbed(link.route.from), mayBeObserved(this.listKeys(step)));
+    this.shapes.take(message, isUndisturbed(link.route.from), this.#mayBeObserved(step));
     if (this.#claimant?.(message) === true) return void this.#recorded.add(step);
     const recent = this.listRecent(link.route.from);
     if (beginsStep(message)) recent.push({ step, timeNs: this.nowNs() });
@@ -202,6 +202,13 @@ export class Tracer implements LinkListener {
     const all = [...new Set([...inherited, ...(this.#keys.get(step) ?? []), ...own])];
     this.#keys.set(step, all);
     this.#transactions.set(link, all.slice(-MAX_KEYS_PER_STEP));
+  }
+
+  /** Slow observations overlap all of a worker's requests, so those need more evidence than their time. */
+  #mayBeObserved(step: Step): boolean {
+    const { isWorker, mayBeObserved } = this.#options;
+    const keys = this.listKeys(step);
+    return (keys.length > 0 || !isWorker(step.link.route.from)) && mayBeObserved(keys);
   }
 
   /** A client may send a heartbeat together with a call's request, which must not change that request's signature. */
