@@ -5,6 +5,7 @@
 import { given } from '../../base/given.ts';
 import { withSteps as addTraces } from '../../checkers/steps/check-steps.ts';
 import { findCoverage } from '../../checkers/steps/step-events.ts';
+import type { History } from '../../history/event.ts';
 import { writeAtomically } from '../../history/write-atomically.ts';
 import { isRelayOutage } from '../../nemesis/fault.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
@@ -76,7 +77,7 @@ export function withSteps(base: TestExtension): Extension {
         ...(await base.addResults?.(run, finished)),
         ...given({
           steps: findCoverage(history),
-          untested: results.untested && listUntested(plan, base.test, results),
+          untested: results.untested && listUntested(plan, base.test, results, history),
         }),
       };
     },
@@ -84,9 +85,16 @@ export function withSteps(base: TestExtension): Extension {
 }
 
 /** A test that says `atomic: false` has declined the comparison, and so needs no reminder. */
-function listUntested(plan: Plan, test: Test, { untested = [], faults }: Results): string[] {
+function listUntested(
+  plan: Plan,
+  test: Test,
+  { untested = [], faults }: Results,
+  { events }: History,
+): string[] {
   const { steps, comparison } = plan;
-  const outages = listMissingOutages(plan, faults).map((name) => `a long outage of ${name}`);
+  const outages = listMissingOutages(plan, faults, events).map(
+    (name) => `a long outage of ${name}`,
+  );
   const needs = test.observe === undefined ? '"observe" and "atomic: true"' : '"atomic: true"';
   const isOmitted = comparison === undefined && test.atomic === undefined;
   return [

@@ -5,6 +5,7 @@
 import { joinList } from '../../base/format.ts';
 import type { NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
+import type { HistoryEvent } from '../../history/event.ts';
 import { cut } from '../../nemesis/draw.ts';
 import { type Fault, isLongOutage } from '../../nemesis/fault.ts';
 import { listAimedGroups, listNodes, type NodeGroups } from '../../nemesis/groups.ts';
@@ -91,13 +92,17 @@ export function listApplicationSteps(
   ];
 }
 
-/** Names the dependencies whose long outage was not planned, had no effect or was cut short. */
+/** Names the dependencies whose long outage was not planned, had no effect, was cut short or was followed by no call. */
 export function listMissingOutages(
   { services, faults }: Pick<Plan, 'services' | 'faults'>,
   results: readonly FaultResult[],
+  events: readonly HistoryEvent[],
 ): string[] {
   const planned = faults.filter(isLongOutage).map(({ id }) => id);
+  // Only the work of a later call shows that a worker has resumed.
+  const lastCallMs = (events.findLast(({ type }) => type === 'ok')?.time ?? 0) / 1e6;
   const tested = results
+    .filter(({ stopMs }) => stopMs !== null && stopMs < lastCallMs)
     .filter(({ id, bitten, endedBy }) => planned.includes(id) && bitten && endedBy === 'duration')
     .flatMap(({ nodes }) => nodes);
   return (services === undefined ? [] : listDependencies(services))

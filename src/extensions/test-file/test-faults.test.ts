@@ -3,6 +3,7 @@ import { fromKeys } from '../../base/from-keys.ts';
 import { random } from '../../base/random.ts';
 import { planLayout } from '../../cluster/compose/layout.ts';
 import { FAULT_KINDS, type Fault, isLongOutage } from '../../nemesis/fault.ts';
+import { listMissingOutages } from './application-faults.ts';
 import { kill, partition, pause, restart } from './define-test.ts';
 import { planTestFaults, type TestFaultOptions } from './test-faults.ts';
 import type { Test } from './test.ts';
@@ -109,6 +110,24 @@ test.each([
   const layout = { ...withDependencies, aimed: ['cache'] };
   expect(listOutages(undefined, { services: layout, ...overrides })).toEqual(expected);
 });
+
+test.each([
+  [19_000, ['queue']],
+  [21_000, []],
+])(
+  'an outage that ends at 20000 ms, with the last call at %i ms, leaves %j untested',
+  (ms, names) => {
+    const layout = { ...withDependencies, aimed: ['queue'] };
+    const faults = plan([restart('queue', '10s')], { services: layout }).filter(isLongOutage);
+    const results = faults.map(({ id, nodes }) => {
+      return { id, nodes, bitten: true, endedBy: 'duration', stopMs: 20_000 };
+    });
+    const events = [{ type: 'ok', time: ms * 1e6 }];
+    expect(
+      listMissingOutages({ services: layout, faults }, results as never, events as never),
+    ).toEqual(names);
+  },
+);
 
 test('only the first long restart of a listed dependency begins while the application is idle', () => {
   const faults = [restart('queue', '12s'), restart('cache', '5s'), restart('api', '12s')];
