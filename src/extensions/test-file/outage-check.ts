@@ -49,8 +49,8 @@ export class OutageCheck {
     this.#isStopped = true;
   }
 
-  /** Calls `inject` once the application is idle, and resumes the load and the observations a little later. */
-  async whileIdle<T>(inject: () => Promise<T>): Promise<T> {
+  /** Calls `inject` once the application is idle, unless the run stops first. The load and the observations resume a little later. */
+  async whileIdle<T>(inject: () => Promise<T>): Promise<T | undefined> {
     const { run, monitor } = this.#options;
     const resumers = [run.load.pause()];
     await this.#awaitCalls();
@@ -60,7 +60,7 @@ export class OutageCheck {
     );
     resumers.push(monitor.pause());
     await this.#sleep(QUIET_MS);
-    const result = await inject();
+    const result = this.#isStopped ? undefined : await inject();
     void this.#sleep(IDLE_MS).then(() => {
       for (const resume of resumers) resume();
     });

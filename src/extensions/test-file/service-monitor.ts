@@ -263,6 +263,6 @@ export class ServiceMonitor implements Injector {
   }
 }
 
-function reportOmission(id: number): FaultReport {
+export function reportOmission(id: number): FaultReport {
   return { id, nodes: [], links: [], counters: {}, bitten: false };
 }

@@ -48,7 +48,7 @@ import { OutageCheck } from './outage-check.ts';
 import { withWriters } from './persistence.ts';
 import { ALL_INSTANCES, EARLIER_RECOVERY, RECOVERY, RecoveryCheck } from './recovery.ts';
 import { RecoveryProbe } from './recovery-probe.ts';
-import { oweUptime, ServiceMonitor } from './service-monitor.ts';
+import { oweUptime, reportOmission, ServiceMonitor } from './service-monitor.ts';
 import { listPorts } from './service-ports.ts';
 import { getDeclaredSettleMs, getSettleMs } from './settling.ts';
 
@@ -232,10 +232,11 @@ export class TestRun implements RunExtension {
         if (this.#outages === undefined || !isLongOutage(fault)) return inject(fault, done);
         void this.#outages
           .whileIdle(() => new Promise<FaultReport>((resolve) => inject(fault, resolve)))
-          .then(done);
+          .then((report) => done(report ?? reportOmission(fault.id)));
       },
       undo: (id, done) => {
-        const fault = active.get(id) as Fault;
+        const fault = active.get(id);
+        if (fault === undefined) return done(reportOmission(id));
         this.#lateUpdates.end(fault, this.#run?.nowNs() ?? 0);
         monitored.undo(id, (report) => {
           if (fault.checksRecovery === true && report.left !== true)
