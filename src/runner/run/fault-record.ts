@@ -1,7 +1,7 @@
 /** What a run has recorded about each of its faults. */
 import { given } from '../../base/given.ts';
 import type { NodeName } from '../../base/operation.ts';
-import type { Fault, Link } from '../../nemesis/fault.ts';
+import { type Fault, isLongOutage, type Link } from '../../nemesis/fault.ts';
 import { formatFault } from '../../nemesis/fault-text.ts';
 import type { MaintenanceRecord } from './maintenance.ts';
 
@@ -91,6 +91,8 @@ export function describeMoment({
 }
 
 /** Returns how long a fault was in force, without the time that healing it took. */
-export function measureFaultMs({ startNs, endNs }: FaultRecord): number {
-  return startNs === undefined || endNs === undefined ? 0 : Math.round((endNs - startNs) / 1e6);
+export function measureFaultMs({ fault, startNs, endNs }: FaultRecord): number {
+  if (startNs === undefined || endNs === undefined) return 0;
+  // The record of a long outage also covers the wait for an idle application.
+  return Math.round(Math.min(endNs - startNs, isLongOutage(fault) ? fault.forNs : Infinity) / 1e6);
 }
