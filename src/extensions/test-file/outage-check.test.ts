@@ -1,4 +1,5 @@
-import { expect, test } from 'vitest';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { OutageCheck } from './outage-check.ts';
 
 test.each([
@@ -14,4 +15,29 @@ test.each([
   else check.take({ type: 'ok' } as never);
   expect(await result).toBe(expected);
   check.stop();
+});
+
+test('the keys are checked as soon as each action has succeeded after the outage', async () => {
+  // The longest wait cannot elapse, so only the calls can end it.
+  vi.useFakeTimers({ toFake: ['performance'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const awaitKeys = vi.fn<() => Promise<void>>(async () => {});
+  const check = new OutageCheck({
+    run: { plan: {}, load: { pause: () => () => {} }, nowNs: () => 0 },
+    monitor: { seesBackgroundWork: true, extendDeadline() {}, awaitKeys },
+    recovery: { confirm: async () => true },
+    disturbances: { begin: () => () => {} },
+  } as never);
+  const call = (f: string): void => {
+    for (const type of ['invoke', 'ok']) check.take({ type, f } as never);
+  };
+  for (const action of ['order', 'refund']) call(action);
+  const fault = { kind: 'restart', nodes: ['db'], links: [], params: {}, forNs: 10e9 };
+  const confirmed = check.confirm(fault as never);
+  call('order');
+  await sleep(100);
+  expect(awaitKeys).not.toHaveBeenCalled();
+  call('refund');
+  await confirmed;
+  expect(awaitKeys).toHaveBeenCalledOnce();
 });

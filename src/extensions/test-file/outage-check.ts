@@ -27,13 +27,15 @@ const MAX_DRAIN_MS = 30_000;
 /** This covers the requests that follow a job's last visible effect, such as its acknowledgement. */
 const QUIET_MS = 300;
 const IDLE_MS = 2000;
-/** The calls during the outage have failed, so only later ones can show that the background work has resumed. */
+/** Only calls after the outage can show that the background work has resumed, so each action gets this long to succeed. */
 const LOADED_MS = 1000;
 const ANNOUNCE_MS = 5000;
 const POLL_MS = 20;
 
 export class OutageCheck {
   readonly #options: OutageCheckOptions;
+  /** For each action that has succeeded, whether it has done so since the latest outage ended. */
+  readonly #hasSucceeded = new Map<string, boolean>();
   #inFlight = 0;
   #isStopped = false;
 
@@ -41,7 +43,8 @@ export class OutageCheck {
     this.#options = options;
   }
 
-  take({ type }: HistoryEvent): void {
+  take({ type, f }: HistoryEvent): void {
+    if (type === 'ok') this.#hasSucceeded.set(f, true);
     this.#inFlight += type === 'invoke' ? 1 : -1;
   }
 
@@ -79,6 +82,7 @@ export class OutageCheck {
     const disconnected = run.plan.services?.application ?? [];
     const end = disturbances.begin({ text, targets: [], disconnected, isDelay: false });
     monitor.extendDeadline(outageMs);
+    for (const action of this.#hasSucceeded.keys()) this.#hasSucceeded.set(action, false);
     const isServing = await recovery.confirm(text, outageMs);
     if (isServing && monitor.seesBackgroundWork) await this.#confirmBackgroundWork(text);
     // Otherwise, the final checks continue the wait.
@@ -87,7 +91,7 @@ export class OutageCheck {
 
   async #confirmBackgroundWork(fault: string): Promise<void> {
     const { run, monitor, declaredMs } = this.#options;
-    await this.#sleep(LOADED_MS);
+    await this.#sleep(LOADED_MS, () => this.#hasSucceeded.values().every(Boolean));
     const resume = run.load.pause();
     const line = `waiting for the keys to settle after ${fault}`;
     const timer = setTimeout(() => run.announce([line]), ANNOUNCE_MS).unref();
@@ -109,7 +113,7 @@ export class OutageCheck {
     await waitUntil(() => this.#inFlight === 0 || this.#isStopped, { intervalMs: POLL_MS });
   }
 
-  async #sleep(timeoutMs: number): Promise<void> {
-    await waitUntil(() => this.#isStopped, { intervalMs: POLL_MS, timeoutMs });
+  async #sleep(timeoutMs: number, isOver = (): boolean => false): Promise<void> {
+    await waitUntil(() => this.#isStopped || isOver(), { intervalMs: POLL_MS, timeoutMs });
   }
 }
