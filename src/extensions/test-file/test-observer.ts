@@ -10,7 +10,7 @@ import type { HistoryEvent } from '../../history/event.ts';
 import type { RunControls } from '../../runner/run/run-extension.ts';
 import { isCountdown, type TimedState } from './countdown.ts';
 import { type ActionCall, Evaluator } from './evaluator.ts';
-import { ObservationQueue } from './observation-queue.ts';
+import { ObservationQueue, OBSERVERS } from './observation-queue.ts';
 import { decideSettlement, getDeclaredSettleMs, type Round } from './settling.ts';
 import type { TestClients } from './test-clients.ts';
 import type { ClientSystem } from '../../runner/clients/adapter.ts';
@@ -120,7 +120,7 @@ export class TestObserver {
     const fromNs = this.#run.nowNs();
     for (let gapNs = TICK_NS; ; gapNs = Math.min(1.25 * gapNs, MAX_ROUND_GAP_NS)) {
       const waitedMs = (this.#run.nowNs() - fromNs) / MS;
-      await Promise.all(this.#listUnsettled().map(({ key }) => this.inspect(key)));
+      await this.#inspectUnsettled();
       if (this.#listUnsettled().length === 0) return undefined;
       const round = this.#createRound(fromNs, waitedMs, true);
       if (isOver(round)) return round;
@@ -165,6 +165,21 @@ export class TestObserver {
     this.#scheduled.add(state);
     state.dueNs = this.#run.nowNs() + (isObserved ? state.intervalNs : RETRY_NS);
     if (isObserved) state.intervalNs *= 2;
+  }
+
+  /** The timeout of `inspect` includes the time in the queue, so each observer gets one key at a time. */
+  async #inspectUnsettled(): Promise<void> {
+    const run = this.#run;
+    const states = this.#listUnsettled().values();
+    let progressNs = run.nowNs();
+    const work = async (): Promise<void> => {
+      for (const { key } of states) {
+        const isFailing = run.nowNs() - progressNs > run.plan.clients.timeoutMs * MS;
+        if (isFailing || run.isEndingEarly()) return;
+        if (await this.inspect(key)) progressNs = run.nowNs();
+      }
+    };
+    await Promise.all(Array.from({ length: OBSERVERS }, work));
   }
 
   #listUnsettled(): KeyState[] {
