@@ -91,7 +91,7 @@ export class OutageCheck {
 
   async #confirmBackgroundWork(fault: string): Promise<void> {
     const { run, monitor, declaredMs } = this.#options;
-    await this.#sleep(LOADED_MS, () => this.#hasSucceeded.values().every(Boolean));
+    await this.#sleep(LOADED_MS, () => [...this.#hasSucceeded.values()].every(Boolean));
     const resume = run.load.pause();
     const line = `waiting for the keys to settle after ${fault}`;
     const timer = setTimeout(() => run.announce([line]), ANNOUNCE_MS).unref();

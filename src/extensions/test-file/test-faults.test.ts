@@ -124,7 +124,7 @@ test.each([
     });
     const events = [{ type: 'ok', time: ms * 1e6 }];
     expect(
-      listMissingOutages({ services: layout, faults }, results as never, events as never),
+      listMissingOutages({ services: layout as never, faults }, results as never, events as never),
     ).toEqual(names);
   },
 );
