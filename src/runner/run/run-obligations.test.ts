@@ -21,7 +21,12 @@ function qualifyPass(
 }
 
 function fault(kind: Fault['kind'], ms: number, nodes: Fault['nodes'] = ['n1']): FaultRecord {
-  return { fault: { kind, nodes }, bitten: true, startNs: 0, endNs: ms * 1e6 } as FaultRecord;
+  return {
+    fault: { kind, nodes, params: {} },
+    bitten: true,
+    startNs: 0,
+    endNs: ms * 1e6,
+  } as FaultRecord;
 }
 
 test('a run with contention, long faults and a failover is an unqualified pass', () => {

@@ -39,7 +39,7 @@ const quiet = { crashes: [], notRecovered: [], notServed: [], faults: [], interr
 const strict = { allowMissingFaults: false };
 
 function record(kind: FaultKind, tookEffect: boolean, begun = true): FaultRecord {
-  const fault = { id: 1, kind, shape: 'one', atNs: 0, forNs: 1 } as Fault;
+  const fault = { params: {}, id: 1, kind, shape: 'one', atNs: 0, forNs: 1 } as Fault;
   return {
     fault,
     nodes: [],
