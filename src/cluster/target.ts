@@ -114,6 +114,8 @@ export interface Target<V = Value> {
   readonly ports?: readonly string[];
   /** The time in milliseconds that the system needs to replace a leader. Faults are made to last longer than this. */
   readonly failoverMs?: number;
+  /** Returns `failoverMs` for the started services of a Compose project, if their settings show it. */
+  detectFailoverMs?(nodes: readonly NodeInfo[], signal: AbortSignal): Promise<number | undefined>;
   /**
    * Resolves if the system has recovered from faults, and rejects otherwise. hermes polls it before the final reads.
    */

@@ -1,4 +1,5 @@
 /** Runs one seed from its plan to its verdict. */
+import { given } from '../base/given.ts';
 import { createRun, type RunDirectory } from '../history/store.ts';
 import { writeAtomically } from '../history/write-atomically.ts';
 import { recordRun } from './run/record-run.ts';
@@ -9,7 +10,7 @@ import { formatGroups } from '../nemesis/groups.ts';
 import { makePlan } from './plan/make-plan.ts';
 import type { Plan } from './plan/plan.ts';
 import type { TestSetup } from './setup/test-setup.ts';
-import { detectDynamicQuorum } from './setup/detect-quorum.ts';
+import { detectDynamicQuorum, detectFailoverMs } from './setup/detect-quorum.ts';
 import { warnOfBugFlags } from './plan/plan-bugs.ts';
 import { listWarnings } from './plan/plan-warnings.ts';
 import { warnOfSchedule } from './plan/schedule-warnings.ts';
@@ -128,7 +129,7 @@ function writePlan(directory: RunDirectory, plan: Plan): Promise<void> {
   return writeAtomically(directory.plan, [`${JSON.stringify(plan, null, 2)}\n`]);
 }
 
-/** Plans the faults again if the services of the started cluster have other roles or another quorum than its files suggested. */
+/** Plans the faults again if the services of the started cluster have other roles, or another quorum or failover, than its files suggested. */
 async function replan(run: StartedRun, { system, extensions }: OpenRun): Promise<StartedRun> {
   const { request, context, observeGroups } = run.setup;
   if (run.plan.faults.length === 0 || context.services === undefined) return run;
@@ -144,8 +145,10 @@ async function replan(run: StartedRun, { system, extensions }: OpenRun): Promise
     notes.push(revision?.note);
   }
   const dynamicQuorum = await detectDynamicQuorum(context, system);
-  if (services === context.services && !dynamicQuorum) return run;
-  const setup = { ...run.setup, context: { ...context, services, dynamicQuorum } };
+  const failoverMs = await detectFailoverMs(context, system);
+  if (services === context.services && !dynamicQuorum && failoverMs === undefined) return run;
+  const detected = { services, dynamicQuorum, ...given({ failoverMs }) };
+  const setup = { ...run.setup, context: { ...context, ...detected } };
   const plan = makePlan(request, run.plan.seed, setup.context);
   await writePlan(run.directory, plan);
   if (dynamicQuorum && plan.faults.some(({ handover, settleNs }) => handover ?? settleNs))

@@ -3,6 +3,7 @@
  * counts again only after the group has expelled and readmitted it.
  */
 import { SqlError, type SqlSession } from '../sql/connection.ts';
+import { hasGroupName } from './group-settings.ts';
 
 const TABLE_ACCESS_DENIED = 1142;
 const MEMBERS_QUERY = `SELECT member_id, member_host, member_state FROM performance_schema.replication_group_members`;
@@ -55,9 +56,4 @@ export class GroupMembership {
     this.#size = Math.max(this.#size, joined.length);
     return view;
   }
-}
-
-async function hasGroupName(session: SqlSession): Promise<boolean> {
-  const { rows } = await session.query("SHOW VARIABLES LIKE 'group_replication_group_name'");
-  return Boolean(rows[0]?.[1]);
 }

@@ -49,6 +49,8 @@ export interface SqlSystem extends SqlServer, Pick<Target, 'failoverMs'> {
     isDynamic(session: SqlSession, run: string): Promise<boolean>;
     assertComplete(session: SqlSession, run: string): Promise<void>;
   };
+  /** Returns the time of a failover, if the server's settings show it. */
+  readonly readFailoverMs?: (session: SqlSession) => Promise<number | undefined>;
   readonly tableOptions?: string;
   readonly dialect: (level: string, readsReplicas: boolean) => Omit<Dialect, 'table' | 'run'>;
   /** Configures the session of a client, and returns the session to use. */
@@ -171,6 +173,10 @@ export function sqlUrlTarget(system: SqlSystem, mode = system.modes[0].name): Ta
         );
     },
     detectDynamicQuorum: (nodes, signal) => detectDynamicQuorum(system, nodes, signal),
+    async detectFailoverMs([node], signal) {
+      if (system.readFailoverMs === undefined || node === undefined) return undefined;
+      return withConnection(openPrimary(system, node, signal), signal, system.readFailoverMs);
+    },
     leader: (nodes) => findPrimary(system, nodes),
     isLeaderless: (nodes) =>
       isLeaderless((node, signal) => openWritable(system, node, signal), nodes),

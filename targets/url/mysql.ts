@@ -5,6 +5,7 @@ import { MYSQL_DIALECT, MysqlClient } from '../mysql/client.ts';
 import { createMembershipCheck, isGalera } from '../mysql/galera-membership.ts';
 import { verifyDeadlocks } from '../mysql/galera-session.ts';
 import { GroupMembership } from '../mysql/group-membership.ts';
+import { awaitEarlierCommits, readExpulsionMs } from '../mysql/group-settings.ts';
 import { isReplica, rejectPossibleReplicas } from '../mysql/replication.ts';
 import { CREDENTIALS_HINT } from '../shared/login.ts';
 import { parseParameters } from '../shared/url-parameters.ts';
@@ -35,8 +36,8 @@ const MULTI_PRIMARY_CAVEAT =
   'Neither Galera nor Group Replication provides serializability across writable nodes.';
 
 const FAILOVER_CAVEAT =
-  'The check treats the cluster as a single server. A primary that is cut off may serve stale reads, also in Group ' +
-  'Replication. Only with asynchronous replication, which is the default, may a failover also lose commits.';
+  'The check treats the cluster as a single server. A primary that is cut off or newly elected may serve stale reads, ' +
+  'also in Group Replication. Only with asynchronous replication, which is the default, may a failover also lose commits.';
 
 export default function mysql({ user, password, path, parameters, tls }: UrlSettings): Target {
   const given = parseParameters(parameters, { 'ssl-mode': SSL_MODES, sslMode: SSL_MODES });
@@ -62,7 +63,8 @@ export default function mysql({ user, password, path, parameters, tls }: UrlSett
       isolationMode('read-committed', 'read-committed', FAILOVER_CAVEAT),
       replicaMode('read-committed'),
     ],
-    failoverMs: 10_000, // Group Replication suspects a member after 5 s and expels it 5 s later.
+    failoverMs: 10_000, // Galera suspects a node after 5 s.
+    readFailoverMs: readExpulsionMs,
     open: (node, signal, overrides) => MysqlClient.open(node, signal, { ...login, ...overrides }),
     fix: ({ state, number }: SqlError) =>
       state === '28000' ? `${CREDENTIALS_HINT} MYSQL_PWD.` : FIXES[number],
@@ -99,6 +101,7 @@ async function prepare(
   readsReplicas: boolean,
 ): Promise<SqlConnection> {
   await session.query(`SET SESSION TRANSACTION ISOLATION LEVEL ${level}`);
+  await awaitEarlierCommits(session);
   // Every Galera node is writable, but its reads are stale unless they wait for earlier commits.
   if (!(await isGalera(session))) return session;
   await session.query(

@@ -1,4 +1,4 @@
-/** Asks a started cluster how its quorum forms, which a URL alone does not show. */
+/** Asks a started cluster how its quorum forms and how long its failover takes, which a URL alone does not show. */
 import { abortAfter } from '../../base/timers.ts';
 import type { System } from '../../cluster/system.ts';
 import type { PlanContext } from '../plan/plan-context.ts';
@@ -24,4 +24,13 @@ export async function detectDynamicQuorum(
   const timeoutMs = infos[0]?.sharedWith === undefined ? JOIN_TIMEOUT_MS : SHARED_JOIN_TIMEOUT_MS;
   if (isDetected || subject.target.dynamicQuorum) await system.includeDataMembers?.(timeoutMs);
   return isDetected;
+}
+
+/** Returns undefined if the target cannot tell. */
+export async function detectFailoverMs(
+  { subject }: PlanContext,
+  { infos }: Pick<System, 'infos'>,
+): Promise<number | undefined> {
+  const detection = infos && subject.target.detectFailoverMs?.(infos, abortAfter(TIMEOUT_MS));
+  return detection?.catch(() => undefined);
 }

@@ -62,6 +62,7 @@ export const TARGET_MEMBERS: Members<Target> = {
   leaderOnly: 'boolean?',
   dynamicQuorum: 'boolean?',
   detectDynamicQuorum: 'function?',
+  detectFailoverMs: 'function?',
   ports: 'strings?',
   failoverMs: 'number?',
   settled: 'function?',
