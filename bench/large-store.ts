@@ -90,8 +90,10 @@ async function measure(server: Server, isDone: () => Promise<boolean> | boolean)
       totals.longestWriteMs = Math.max(totals.longestWriteMs, performance.now() - sentMs);
     }
   });
+  // An unhandled rejection would end the process and leave the replicas running.
+  for (const client of clients) client.catch(() => stopped.abort());
   let hasEnded = false;
-  while (!hasEnded && performance.now() - startMs < TIMEOUT_MS) {
+  while (!hasEnded && !stopped.signal.aborted && performance.now() - startMs < TIMEOUT_MS) {
     await sleep(POLL_MS);
     hasEnded = await isDone();
   }
