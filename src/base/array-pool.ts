@@ -16,6 +16,8 @@ interface TypedArrayType<T> {
 
 /** Returns a zeroed array. It may share its buffer with others, so it must not be transferred to another thread. */
 export function allocate<T>(Type: TypedArrayType<T>, length: number): T {
+  // Such a length would corrupt `used`, and all later arrays would overlap.
+  if (!(length >= 0)) throw new RangeError(`An array cannot have the length ${length}.`);
   const bytes = 8 * Math.ceil((length * Type.BYTES_PER_ELEMENT) / 8);
   if (bytes > MAX_POOLED_BYTES) return new Type(length);
   if (used + bytes > pool.byteLength) [pool, used] = [new ArrayBuffer(POOL_BYTES), 0];

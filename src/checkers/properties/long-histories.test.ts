@@ -99,7 +99,8 @@ test('lists the faults once for all keys', () => {
 test('measures the lag without a table of all elements for each replica', () => {
   const reads = numbers(100).map((i) => run('read', null, [1]).replaceAll(/^0/gm, String(i)));
   const set = new SetHistory(toCalls(parseTestHistory([...ADDS, ...reads].join('\n'))).all);
-  const getSize = vi.spyOn(set.elements, 'size', 'get');
+  const { size } = set.elements;
+  const getSize = vi.spyOn(set.elements, 'size', 'get').mockReturnValue(size);
   expect(measureLag(set, set.reads)).toBeUndefined();
   expect(getSize.mock.calls.length).toBeLessThan(reads.length);
 });
