@@ -218,8 +218,9 @@ describe('stored plans', () => {
     simulatePlan(plans.find((each) => each.name === name)?.plan as Plan);
 
   test.each([
-    { name: 'unaware-of-removal', valid: true, traceHash: '4c14dae5ee5bea29' },
-    { name: 'only-copy-of-removal', valid: true, traceHash: '8fa22c560747a15a' },
+    // These two hashes are those of revision 5 of Raft and revision 6 of ZAB, which confirm a change before proposing it.
+    { name: 'unaware-of-removal', valid: true, traceHash: '268eca219214a468' },
+    { name: 'only-copy-of-removal', valid: true, traceHash: '3dbd940f39dd9ea5' },
     // This hash is that of revision 4 of CRAQ, which chooses other views than the one that recorded the plan.
     { name: 'stale-last-read', valid: true, traceHash: '7df2a60b956fdfb9' },
     { name: 'stale-configuration', valid: true, traceHash: '0c62c03d5f0bb5d6' },
