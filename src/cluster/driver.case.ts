@@ -25,6 +25,8 @@ export interface ClusterKind {
   newImage?(): Promise<string>;
   /** Whether the cluster restarts its members by itself. None can then stay down, which an upgrade requires. */
   readonly restartsMembers?: boolean;
+  /** Whether the members are connected by tunnels, which deliver no datagrams even without a fault. */
+  readonly carriesOnlyTcp?: boolean;
   /** The roles that the kind must report, if it knows any. */
   readonly layout?: Partial<NonNullable<ClusterDescription['layout']>>;
   /** Lists the kind's own resources that remain, such as containers. */
@@ -163,6 +165,7 @@ export function driverConforms(kind: ClusterKind): void {
         expect(await send('lost')).toBe('sent');
         expect(await undo(system, 10 + i)).toMatchObject({ bitten: true });
       }
+      if (kind.carriesOnlyTcp === true) return;
       await send('healed');
       await expect.poll(() => readLog('n2'), POLL).toMatch('datagram healed');
       expect(await readLog('n2')).not.toMatch('datagram lost');

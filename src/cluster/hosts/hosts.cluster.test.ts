@@ -117,6 +117,7 @@ driverConforms({
   name: 'hosts',
   runtime: async () => (await resolveRuntime('netns', { hosts: ['m1', 'm2'] })).runtime,
   node: process.execPath,
+  carriesOnlyTcp: true,
   leftovers: () => onHosts(HOSTS),
   unavailable: reason,
 });
