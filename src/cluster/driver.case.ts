@@ -136,6 +136,7 @@ export function driverConforms(kind: ClusterKind): void {
       },
     );
 
+    // A kind with a layout runs the user's own containers, whose mounts hermes does not choose.
     test.skipIf(kind.layout !== undefined)(
       "lets a target's program unpack code in /tmp",
       async () => {

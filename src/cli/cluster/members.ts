@@ -72,7 +72,7 @@ export async function joinNode(
   });
 }
 
-/** The leader of a log removes the voters that have long been silent when it adds one. */
+/** When the leader of a log-based protocol adds a voter, it removes those that have not responded for a long time. */
 export function describeEvictions(
   { voters, areFixed }: Voters,
   expected: readonly NodeName[],
@@ -86,7 +86,7 @@ export function describeEvictions(
     );
 }
 
-/** Starts a new node. Where it would have to be added by a command, that must be able to succeed. */
+/** Starts a new node. If it must become a voter, this first checks that a quorum is available to add it. */
 export async function addNode(
   supervisor: SupervisorClient,
   { voters, areFixed, available }: Voters,
@@ -207,7 +207,7 @@ function createLostError(
   return new UserError(`${name} cannot join: ${problem} (LOST).`, capitalize(remedy));
 }
 
-/** A node of a log-based protocol joins only while a client asks for that. */
+/** A node of a log-based protocol does not retry its join after the command has ended. */
 export function describeOpenJoin(
   name: NodeName,
   { areFixed }: Pick<Voters, 'areFixed'>,
