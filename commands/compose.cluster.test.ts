@@ -1,7 +1,14 @@
 /** Tests `--compose` on a project that uses most of what could break its isolation. The services run on the hermes image. */
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import {
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  writeFileSync,
+} from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -45,6 +52,28 @@ require('node:http').createServer(({ method, url }, response) => {
 }).listen(80);
 const dial = () => require('node:net').connect(80, process.env.PEER).on('error', () => setTimeout(dial, 20));
 if (process.env.PEER) dial();
+`;
+
+/** The failover that this target detects is far longer than the one that it declares. */
+const DETECTING_TARGET = `
+const send = ({ host, port }, path, options) => fetch('http://' + host + ':' + port + path, options);
+export default {
+  name: 'kv',
+  operations: ['read', 'write'],
+  isolatesRuns: true,
+  failoverMs: 100,
+  detectFailoverMs: async () => 2000,
+  ready: async (node, signal) => void (await send(node, '/ready', { signal })),
+  connect: async (node) => ({
+    async invoke({ f, key, value }, signal) {
+      const path = '/' + node.run + '-' + key;
+      if (f === 'write') return void (await send(node, path + '/' + value, { method: 'PUT', signal }));
+      const response = await send(node, path, { signal });
+      return response.ok ? response.json() : null;
+    },
+    async close() {},
+  }),
+};
 `;
 
 const project = (image: string): string => `
@@ -251,6 +280,28 @@ describe.skipIf(problem !== undefined)(
       expect(replayed.stdout, replayed.stderr).toContain('invalid');
       await expect.poll(listLeftovers, POLL).toEqual([]);
     });
+
+    test.each(['fuzz', 'hunt --for 25s --no-shrink'])(
+      'the faults of %s outlast the failover that the target detects (nightly)',
+      async (command) => {
+        const target = join(dir, 'detecting.mjs');
+        writeFileSync(target, DETECTING_TARGET);
+        const store = mkdtempSync(join(dir, 'store-'));
+        const system = [...FLAGS.slice(0, 2), '--address', 'kv*:80', '--target', target];
+        const words =
+          `${command} --workload register --nemesis classic,pause:one --time-limit 8 --seed 1`.split(
+            ' ',
+          );
+        const { code, stdout, stderr } = await hermes([...words, ...system, '--store', store], {
+          STALE: '1',
+        }).ended;
+        expect(code, stdout + stderr).toBe(1);
+        const lengthsMs = globSync(join(store, '**/results.json'))
+          .flatMap((file) => JSON.parse(readFileSync(file, 'utf8')).faults)
+          .map(({ startMs, stopMs }) => stopMs - startMs);
+        expect(Math.max(...lengthsMs)).toBeGreaterThan(2000);
+      },
+    );
 
     test("gives only the services the client's proxy and default platform, and masks the proxy (nightly)", async () => {
       const config = join(dir, 'docker-config');

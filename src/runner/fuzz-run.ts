@@ -1,5 +1,4 @@
 /** Runs one seed from its plan to its verdict. */
-import { given } from '../base/given.ts';
 import { createRun, type RunDirectory } from '../history/store.ts';
 import { writeAtomically } from '../history/write-atomically.ts';
 import { recordRun } from './run/record-run.ts';
@@ -10,7 +9,7 @@ import { formatGroups } from '../nemesis/groups.ts';
 import { makePlan } from './plan/make-plan.ts';
 import type { Plan } from './plan/plan.ts';
 import type { TestSetup } from './setup/test-setup.ts';
-import { detectDynamicQuorum, detectFailoverMs } from './setup/detect-quorum.ts';
+import { detectFailover } from './setup/detect-failover.ts';
 import { warnOfBugFlags } from './plan/plan-bugs.ts';
 import { listWarnings } from './plan/plan-warnings.ts';
 import { warnOfSchedule } from './plan/schedule-warnings.ts';
@@ -41,7 +40,8 @@ export async function fuzzRun(
       const replanned = options.plan === undefined ? await replan(run, opened) : run;
       const planned = await raiseTimeout(replanned, opened);
       const recording = await recordRun(opened, planned);
-      return concludeRun(recording, planned, opened);
+      const result = await concludeRun(recording, planned, opened);
+      return { ...result, detectedFailoverMs: planned.detectedFailoverMs };
     });
     return 'withKnobs' in outcome ? startAgain(run, outcome.withKnobs) : outcome;
   } catch (error) {
@@ -144,17 +144,16 @@ async function replan(run: StartedRun, { system, extensions }: OpenRun): Promise
     services = revision?.roles ?? services;
     notes.push(revision?.note);
   }
-  const dynamicQuorum = await detectDynamicQuorum(context, system);
-  const failoverMs = await detectFailoverMs(context, system);
-  if (services === context.services && !dynamicQuorum && failoverMs === undefined) return run;
-  const detected = { services, dynamicQuorum, ...given({ failoverMs }) };
-  const setup = { ...run.setup, context: { ...context, ...detected } };
+  const detected = await detectFailover(context, system);
+  if (services === context.services && Object.keys(detected).length === 0) return run;
+  const setup = { ...run.setup, context: { ...context, services, ...detected } };
   const plan = makePlan(request, run.plan.seed, setup.context);
   await writePlan(run.directory, plan);
-  if (dynamicQuorum && plan.faults.some(({ handover, settleNs }) => handover ?? settleNs))
+  if (detected.dynamicQuorum && plan.faults.some(({ handover, settleNs }) => handover ?? settleNs))
     notes.push('the quorum follows the membership, so all nodes rejoin between faults');
   const changes = notes.filter((note) => note !== undefined);
-  return { ...run, plan, warnings: [...changes, ...collectWarnings(plan, setup, run.options)] };
+  const warnings = [...changes, ...collectWarnings(plan, setup, run.options)];
+  return { ...run, plan, warnings, detectedFailoverMs: detected.failoverMs };
 }
 
 /** Changes the stored plan too, so that a replay waits at least as long. */

@@ -74,10 +74,12 @@ export interface FuzzResult {
   readonly verdict: Verdict;
   readonly history: History;
   readonly directory: RunDirectory;
+  /** The failover time that the settings of the started cluster showed. */
+  readonly detectedFailoverMs?: number | undefined;
 }
 
 /** A run that has its plan and its directory. */
-export interface StartedRun extends RunToRecord {
+export interface StartedRun extends RunToRecord, Pick<FuzzResult, 'detectedFailoverMs'> {
   /** The name of its cluster. */
   readonly name: string;
   readonly setup: TestSetup;

@@ -49,6 +49,7 @@ interface Scenario {
   readonly workloads?: readonly object[];
   /** Further members of the search space. */
   readonly space?: object;
+  readonly detectedFailoverMs?: number;
 }
 
 /** Hunts for ten minutes. A run or a trial takes 20 s, and shrinking takes 60 s. */
@@ -61,6 +62,7 @@ async function runLoop(
     diagnoses = false,
     workloads = [WORKLOAD],
     space: more,
+    detectedFailoverMs,
   }: Scenario = {},
 ) {
   const started: { kind: string; atS: number; task: Task }[] = [];
@@ -81,7 +83,8 @@ async function runLoop(
     };
     const cuts =
       diagnoses && run === FAILED ? [createCut('kill:one n1', 'pause:one n2', 'power:one n3')] : [];
-    return { runs: [{ run, cuts, ...(isKept && { recorded }) }], overloaded: false, warm: false };
+    const outcome = { run, cuts, ...(isKept && { recorded }) };
+    return { runs: [outcome], overloaded: false, warm: false, detectedFailoverMs };
   };
   const space = {
     fixed: { exact: shrinks && true },
@@ -126,6 +129,21 @@ test('a system that starts slowly gets faults between its first rounds without t
   const styles = started.map(({ task }) => task.kind === 'run' && task.requests[0].nemesis?.[0]);
   expect(styles.slice(0, 5)).toEqual(['sweep', 'none', 'sweep', 'none', 'none']);
 });
+
+test.each([
+  [undefined, 80_000],
+  [1, 45_000],
+])(
+  'with --failover %s, a detected failover of 40 s gives later rounds %i ms',
+  async (failoverS, limitMs) => {
+    const space = { fixed: { failoverS } };
+    const { started } = await runLoop([], { space, detectedFailoverMs: 40_000 });
+    expect(started.slice(0, 2)).toMatchObject([
+      { task: { limitMs: 45_000 } },
+      { task: { limitMs } },
+    ]);
+  },
+);
 
 test('gives up if no operation ever gets a response', async () => {
   const failures = [{ signature: 'no-response', status: 'suspect', why: '' }];

@@ -85,7 +85,7 @@ export class HuntLoop {
   readonly jobs: JobLimit;
   readonly notes = new Set<string>();
   readonly diagnosis: Diagnosis | undefined;
-  readonly #options: LoopOptions;
+  #options: LoopOptions;
   readonly #startedAt = performance.now();
   readonly #active = new Set<Omit<ActiveTask, 'elapsedMs'> & { readonly startMs: number }>();
   /** The directories of the runs that shrinking has been started on. */
@@ -349,6 +349,10 @@ export class HuntLoop {
     this.#finishedRounds++;
     this.#powerLosses.push(...(outcome.powerLosses ?? []));
     this.#reactionMs = Math.max(this.#reactionMs, outcome.reactionMs ?? 0);
+    // The faults last as long as the detected failover, so later rounds need the time for that.
+    const { detectedFailoverMs: failoverMs } = outcome;
+    if (failoverMs !== undefined && space.fixed.failoverS === undefined)
+      this.#options = { ...this.#options, space: { ...space, failoverMs } };
     const endMs = this.elapsedMs;
     this.#countErrors(outcome, startMs, endMs);
     // The settings that a hunt draws affect neither the start of a test's system nor its preflight.

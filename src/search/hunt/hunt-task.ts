@@ -64,6 +64,8 @@ export interface RoundOutcome {
   readonly warm: boolean;
   /** The longest outage that the system ended by itself while a fault was still active. It is 0 if there was none. */
   readonly reactionMs?: number;
+  /** The failover time that the settings of the started cluster showed. */
+  readonly detectedFailoverMs?: number;
   /** Whether each power loss of the round took effect. */
   readonly powerLosses?: readonly boolean[];
 }

@@ -185,7 +185,7 @@ function planRun({ request, context }: TestSetup, { plan, seed }: RoundOptions):
   return plan ?? makePlan(request, seed, context);
 }
 
-/** Applies the groups and the quorum that were observed when the cluster started. */
+/** Applies the groups, the quorum and the failover time that were observed when the cluster started. */
 function withGroups(setup: TestSetup, cluster: WarmCluster | undefined): TestSetup {
   const { context } = setup;
   const services = context.services &&
@@ -196,7 +196,7 @@ function withGroups(setup: TestSetup, cluster: WarmCluster | undefined): TestSet
     context: {
       ...context,
       ...(services && { services }),
-      dynamicQuorum: cluster?.dynamicQuorum === true,
+      ...cluster?.detected,
     },
   };
 }

@@ -138,6 +138,7 @@ async function record(
       return { ...createWastedRound(setupError), canShare: false };
     const delaysMs: number[] = [];
     let injected: readonly FaultResult[] = [];
+    let detectedFailoverMs: number | undefined;
     for (const [i, result] of finished.entries()) {
       if (result instanceof Error) {
         outcomes.push(createWastedOutcome(result));
@@ -154,6 +155,7 @@ async function record(
       const recorded = isNeeded(run, task) ? await keep(result, task, worker) : undefined;
       outcomes.push({ run, cuts, ...given({ recorded }) });
       rounds.left.push(...left);
+      detectedFailoverMs ??= result.detectedFailoverMs;
       injected = faults.filter(({ startMs }) => startMs !== null);
       // Without faults, the clients saturate the machine on purpose.
       if (faults.length > 0) delaysMs.push(recorder.loopDelay.p99Ms);
@@ -169,6 +171,7 @@ async function record(
       warm: rounds.isWarm,
       ...(fresh !== true && { canShare: true }),
       reactionMs: Math.max(0, ...injected.map(({ counters }) => counters['reactionMs'] ?? 0)),
+      ...given({ detectedFailoverMs }),
       powerLosses: injected.filter(({ kind }) => kind === 'power').map(({ bitten }) => bitten),
     };
   } finally {

@@ -18,7 +18,7 @@ import type { FuzzResult } from '../../runner/fuzz-types.ts';
 import { explainStartError } from '../../runner/run/start-hints.ts';
 import { nodeLogs } from '../../runner/run/run-logs.ts';
 import { SUSPECT_REASONS } from './classify-run.ts';
-import { detectDynamicQuorum } from '../../runner/setup/detect-quorum.ts';
+import { type DetectedFailover, detectFailover } from '../../runner/setup/detect-failover.ts';
 import type { OpenRun } from '../../runner/run/run-extension.ts';
 
 export type SharedRun = OpenRun & { readonly system: SharedSystem };
@@ -30,7 +30,7 @@ const SETTLE_MS = 5000;
 export class WarmCluster {
   /** The groups of services that the cluster's connections show, if they differ from the planned ones. */
   groups: NonNullable<Plan['services']>['groups'] | undefined;
-  dynamicQuorum = false;
+  detected: DetectedFailover = {};
   rounds = 0;
   readonly #opened: OpenRun;
   readonly #name: string;
@@ -69,7 +69,7 @@ export class WarmCluster {
       for (const node of plan.nodes) await appendFile(join(logDir, `${node}.log`), '');
       const cluster = new WarmCluster(opened, run, logDir, setup, plan);
       cluster.groups = await setup.observeGroups?.(run);
-      cluster.dynamicQuorum = await detectDynamicQuorum(setup.context, opened.system);
+      cluster.detected = await detectFailover(setup.context, opened.system);
       return cluster;
     } catch (error) {
       await opened?.stop();
