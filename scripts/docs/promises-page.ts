@@ -1,6 +1,7 @@
 /** Lists what every mode of every system promises, and generates the last section of `targets.md` from that list. */
 import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { getOrCreate } from '../../src/base/get-or-create.ts';
 import type { Mode } from '../../src/base/mode.ts';
 import { loadTarget, TARGETS } from '../../src/runner/setup/user-modules.ts';
 import { loadUrlTarget } from '../../src/cluster/target/url-target.ts';
@@ -83,23 +84,28 @@ export async function withPromises(page: string): Promise<string> {
 
 async function renderPromises(): Promise<string> {
   const quoted = new Set<string>();
+  const owners = new Map<string, System>();
   const summarize = ({ modes }: System): string =>
     JSON.stringify(modes.map((mode) => [mode.name, summarizeChecks(mode), listCaveats(mode)]));
   const identical = [...Map.groupBy(await listSystems(), summarize).values()];
   const sections = [...Map.groupBy(identical, (same) => same[0]?.flag)].flatMap(([flag, group]) => [
     `### \`--${flag}\``,
-    group.map((same) => renderSystems(same, quoted)).join('\n'),
+    group.map((same) => renderSystems(same, quoted, owners)).join('\n'),
   ]);
   return `${[INTRODUCTION, ...sections].join('\n\n')}\n`;
 }
 
 /** Renders systems that have the same modes. Modes with the same checks share a line. */
-function renderSystems(same: readonly System[], quoted: Set<string>): string {
+function renderSystems(
+  same: readonly System[],
+  quoted: Set<string>,
+  owners: Map<string, System>,
+): string {
   const system = same[0] as System;
   const checks = [...Map.groupBy(system.modes, summarizeChecks).values()].map(
     (modes) => `${nameModes(modes)}: ${describeChecks(modes[0] as Mode, quoted)}`,
   );
-  const items = [...checks, ...describeCaveats(system)];
+  const items = [...checks, ...describeCaveats(system, owners)];
   return [`- **${same.map(nameSystem).join(', ')}**`, ...items].join('\n  - ');
 }
 
@@ -130,14 +136,15 @@ function describeChecks(mode: Mode, quoted: Set<string>): string {
   return checks.join(', ') + exemption;
 }
 
-/** Names the modes of a caveat only if some mode lacks it. */
-function describeCaveats(system: System): string[] {
+/** Names the modes of a caveat only if some mode lacks it. `owners` has the system under which each text first appears. */
+function describeCaveats(system: System, owners: Map<string, System>): string[] {
   const uses = system.modes.flatMap((mode) => listCaveats(mode).map((each) => ({ ...each, mode })));
   return [...Map.groupBy(uses, ({ condition, text }) => condition + text).values()].map((same) => {
     const { condition, text } = same[0] as Caveat;
     const modes = same.map(({ mode }) => mode);
     const scope = modes.length < system.modes.length ? ` in ${nameModes(modes)}` : '';
-    return `Caveat${scope}${condition}: ${text}`;
+    const owner = getOrCreate(owners, text, () => system);
+    return `Caveat${scope}${condition}: ${owner === system ? text : `as for ${nameSystem(owner)}.`}`;
   });
 }
 
