@@ -115,7 +115,7 @@ function galera(mode: string): Target {
     usualNodes: 3,
     ports: ['group', 'changes', 'copy'],
     dataFiles: ['db/test/*.ibd', 'db/ib_logfile0'],
-    failoverMs: 5_000,
+    failoverMs: 6_000, // A node is suspected after 5 s, and the others then form a new view.
     dynamicQuorum: true,
     // `survives` is omitted, because overlapping crashes can lose the quorum, which only an operator restores.
     // A small gcache is not a knob, because a running node exits if it needs a full state transfer by rsync.

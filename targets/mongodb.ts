@@ -33,6 +33,13 @@ const DATABASE = 'hermes';
 const MAX_VOTING_MEMBERS = 7;
 /** The replica set's `electionTimeoutMillis`. */
 const ELECTION_TIMEOUT_MS = 2_000;
+const PARAMETERS = [
+  // A short lifetime limits how long the transaction of a disconnected client can block others.
+  'transactionLifetimeLimitSeconds=3',
+  // By default, a secondary waits over 10 s for a partitioned sync source, and the new primary cannot commit until then.
+  'oplogNetworkTimeoutBufferSeconds=1',
+  'oplogFetcherSteadyStateMaxFetcherRestarts=0',
+];
 
 const KNOBS: Knobs = {
   checkpoints: [1, 5].map((seconds) => ({ args: [`--syncdelay=${seconds}`] })),
@@ -141,11 +148,10 @@ function program({ name, dataDir, places = [] }: NodeInfo): Program {
     dbpath: dataDir,
     bind_ip: host,
     port: ports['client'],
-    // A short lifetime limits how long the transaction of a disconnected client can block others.
-    setParameter: 'transactionLifetimeLimitSeconds=3',
   };
   const args = Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`);
-  return { command: 'mongod', args: ['--nounixsocket', ...args], notAsRoot: true };
+  const parameters = PARAMETERS.map((parameter) => `--setParameter=${parameter}`);
+  return { command: 'mongod', args: ['--nounixsocket', ...args, ...parameters], notAsRoot: true };
 }
 
 /** Resolves if the node is a member of a replica set whose primary accepts writes. */
@@ -170,6 +176,8 @@ function replicaSetConfig(places: readonly NodePlace[]): Document {
   const settings = {
     electionTimeoutMillis: ELECTION_TIMEOUT_MS,
     heartbeatIntervalMillis: ELECTION_TIMEOUT_MS / 4,
+    // A new primary would otherwise wait another election timeout for the heartbeat of the old one.
+    catchUpTimeoutMillis: ELECTION_TIMEOUT_MS / 4,
   };
   return { _id: REPLICA_SET, members, settings };
 }
