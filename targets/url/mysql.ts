@@ -101,7 +101,7 @@ async function prepare(
   readsReplicas: boolean,
 ): Promise<SqlConnection> {
   await session.query(`SET SESSION TRANSACTION ISOLATION LEVEL ${level}`);
-  await awaitEarlierCommits(session);
+  if (!readsReplicas) await awaitEarlierCommits(session);
   // Every Galera node is writable, but its reads are stale unless they wait for earlier commits.
   if (!(await isGalera(session))) return session;
   await session.query(
