@@ -54,6 +54,12 @@ test.each([
   expect(describeRun(system, [type])).toMatch(expected);
 });
 
+test('a deletion that a watch misses after a restart needs the later fix', () => {
+  const faults = [{ kind: 'kill' }];
+  expect(describeRun('etcd 3.5.17', ['lost-event'], { faults })).toMatch(/Test 3\.5\.18 or later/);
+  expect(describeRun('etcd 3.5.17', ['lost-event'])).toContain('no finding');
+});
+
 test('every bug names its fix, or the latest release without one', () => {
   const bugs = [...SYSTEM_FINDINGS, ...UNREPRODUCED_BUGS].filter(({ status }) => status === 'bug');
   expect(bugs.filter(({ scope }) => !scope?.fixedIn && !scope?.unfixedIn)).toEqual([]);

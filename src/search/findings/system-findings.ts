@@ -70,6 +70,18 @@ export const UNREPRODUCED_BUGS: readonly KnownAnomaly[] = [
     },
     source: 'https://github.com/apache/zookeeper/pull/2254',
   },
+  {
+    name: 'etcd#19179',
+    system: 'etcd 3.4.35',
+    status: 'bug',
+    scope: {
+      systems: ['etcd'],
+      anomalies: ['lost-event'],
+      fixedIn: ['3.4.36', '3.5.18'],
+      faults: ['kill', 'restart', 'power'],
+    },
+    source: 'https://github.com/etcd-io/etcd/issues/19179',
+  },
 ];
 
 export const SYSTEM_FINDINGS: readonly Finding[] = [
