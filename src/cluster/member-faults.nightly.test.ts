@@ -20,6 +20,18 @@ test('an emptied node that cannot rejoin is removed and emptied once more', asyn
   expect(results.changes).toEqual(['leave n2', 'leave n2', 'leave n2', 'join n2']);
 });
 
+test('a node is emptied only once the others have forgotten it', async () => {
+  const results = await changeMembers(dir, ['declares', 'forgets-late'], { shape: 'leave' });
+  expect(results).toMatchObject({ valid: true, starts: ['first', 'joining'] });
+  expect(results.changes.slice(2)).toEqual(['poll n2', 'poll n2', 'poll n2', 'join n2']);
+});
+
+test('a replacement that never joined is removed before the old node returns', async () => {
+  const results = await changeMembers(dir, ['declares', 'blocks-joins'], { shape: 'replace' });
+  expect(results.changes).toEqual(['leave n4', 'leave n2', 'join n2']);
+  expect(results.faults[0]?.counters).toMatchObject({ replaced: 0, returned: 1 });
+});
+
 test('a node that cannot leave is not emptied', async () => {
   const fault = { shape: 'remove', links: [['n3', 'n2']] } as const;
   const results = await changeMembers(dir, ['refuses', 'declares'], fault);

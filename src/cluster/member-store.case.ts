@@ -25,6 +25,10 @@ export type Behaviour =
   | 'declares'
   /** A join is refused until the node has been removed and emptied a second time. */
   | 'joins-late'
+  /** The join of n4 never completes, and other joins are refused until n4 has been removed. */
+  | 'blocks-joins'
+  /** The target declares `isForgotten`, which logs each call and is true from the third on. */
+  | 'forgets-late'
   /** The removal is refused. */
   | 'refuses'
   /** The error of the removal quotes secrets. */
@@ -48,6 +52,8 @@ function serve([name, host, port, primary, start]: readonly string[]): void {
   const values = new Map<string, string>();
   let isLossy = false;
   let removals = 0;
+  let isBlocked = false;
+  let polls = 0;
   if (existsSync('removed') || (start === 'again' && !existsSync('data'))) process.exit(1);
   writeFileSync('data', '');
   if (name !== 'n1') console.log(start);
@@ -60,7 +66,10 @@ function serve([name, host, port, primary, start]: readonly string[]): void {
     if (kind === 'leave') removals++;
     // Each emptying is preceded by a removal that confirms the first one.
     if (kind === 'join' && has('joins-late') && removals < 3) throw new Error('refused');
+    if (key === 'n4' && has('blocks-joins')) isBlocked = kind === 'join';
+    if (kind === 'join' && isBlocked) throw new Error('refused');
     console.log(kind, key);
+    if (kind === 'poll') return String(++polls >= 3);
     if (kind === 'leave' && has('loses-data')) isLossy = true;
     return 'null';
   };
@@ -115,6 +124,10 @@ const target: Target = {
   ...(has('has-hooks') && { faults: { apply: async () => ({}), undo: async () => ({}) } }),
   members: {
     returnsEmpty: has('declares'),
+    ...(has('forgets-late') && {
+      isForgotten: async (node, signal) =>
+        (await send(`${locatePrimary(node)}/poll/${node.name}`, '', signal)) === 'true',
+    }),
     join: async (node, signal) =>
       void (await send(`${locate(node)}/join/${node.name}`, '', signal)),
     async leave(node, signal, recipient) {

@@ -207,6 +207,8 @@ export interface MemberChanges {
    * on a healed network. Otherwise the node rejoins with its data.
    */
   readonly returnsEmpty?: boolean;
+  /** Returns whether every running node has applied a removal. hermes polls it for up to 10 s before it empties the node. */
+  isForgotten?(node: NodeInfo, signal: AbortSignal): Promise<boolean>;
   /**
    * Restores the voting rights of a node that lost its disk, and rejects if that would be unsafe. Omit it if nodes do
    * not vote or cannot regain the right to.

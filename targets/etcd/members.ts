@@ -26,18 +26,16 @@ export const members: NonNullable<Target['members']> = {
       ? { voter: recipient, member: await findMember(node, recipient, signal) }
       : await findCommittedMember(node, signal);
     if (member !== undefined) await send(voter, 'cluster/member/remove', { ID: member.ID }, signal);
-    if (recipient === undefined) await assertForgotten(node, signal);
+  },
+
+  /** An empty node takes its id from the first peer that responds, so none may still list the removed one. */
+  async isForgotten(node, signal) {
+    const listed = await Promise.all(
+      listPeers(node).map((peer) => findMember(node, peer, signal).catch(() => undefined)),
+    );
+    return listed.every((member) => member === undefined);
   },
 };
-
-/** An empty node takes its id from the first peer that responds, so none may still list the removed one. */
-async function assertForgotten(node: NodeInfo, signal: AbortSignal): Promise<void> {
-  const check = async (peer: NodeInfo): Promise<void> => {
-    const member = await findMember(node, peer, signal).catch(() => undefined);
-    if (member !== undefined) throw new Error(`${peer.name} has not applied the removal yet`);
-  };
-  await Promise.all(listPeers(node).map(check));
-}
 
 function listPeers(node: NodeInfo): NodeInfo[] {
   return (node.places ?? [])

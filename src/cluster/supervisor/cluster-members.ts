@@ -172,6 +172,7 @@ export class ClusterMembers implements Members {
   erase(node: NodeName): Work<void> {
     return fromPromise(async () => {
       const absence = this.#markAbsent(node);
+      await this.#awaitForgotten(node, absence);
       // A late request must arrive while the node is not a member.
       const waitMs = absence.hasOpenRequest ? LATE_REQUEST_MS : 0;
       await Promise.all([this.#context.cluster.erase([node]), sleep(waitMs)]);
@@ -231,6 +232,15 @@ export class ClusterMembers implements Members {
     if (this.#traits?.isBuiltIn === false)
       absence.exitsUntilMs = performance.now() + LATE_REQUEST_MS;
     return true;
+  }
+
+  /** A timeout is no error, because a node that then cannot rejoin is emptied once more. */
+  async #awaitForgotten(node: NodeName, absence: Absence): Promise<void> {
+    const changes = await this.#loadChanges();
+    const info = findNode(this.#context.cluster.infos, node);
+    const isForgotten = async (signal: AbortSignal): Promise<boolean> =>
+      (await changes.isForgotten?.(info, signal)) ?? true;
+    await this.#retry(absence, LEAVE_TIMEOUT_MS, isForgotten);
   }
 
   #join(node: NodeName, absence: Absence, timeoutMs: number): Promise<boolean> {

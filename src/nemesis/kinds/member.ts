@@ -162,7 +162,7 @@ function* replace(active: ActiveFault, site: FaultSite, restorer: Restorer): Wor
   const [oldNode, ...others] = active.nodes;
   if (oldNode === undefined || others.length > 0)
     throw new Error('expected exactly one node to replace');
-  const { returnsEmpty } = yield* site.members.describe();
+  const { returnsEmpty, isBuiltIn } = yield* site.members.describe();
   active.down = [oldNode];
   active.counters['killed'] = (yield* site.kill(oldNode)) ? 1 : 0;
   let name: NodeName;
@@ -174,12 +174,19 @@ function* replace(active: ActiveFault, site: FaultSite, restorer: Restorer): Wor
     throw error;
   }
   active.nodes = [oldNode, name];
-  const replaced = (yield* site.members.join(name)) && (yield* evict(active, site));
+  const hasJoined = yield* site.members.join(name);
+  const replaced = hasJoined && (yield* evict(active, site));
   active.counters['replaced'] = replaced ? 1 : 0;
   active.undo = function* () {
     if (!replaced || !returnsEmpty) yield* site.start(oldNode);
+    // A system may refuse the old node while another join is incomplete, as etcd does with a learner.
+    const isBlocking = !hasJoined && !isBuiltIn;
+    if (isBlocking) {
+      yield* restorer.restore();
+      yield* removeTemporaryNode(active, site, name);
+    }
     yield* rejoin(active, site, restorer, [oldNode], replaced ? [oldNode] : []);
-    yield* removeTemporaryNode(active, site, name);
+    if (!isBlocking) yield* removeTemporaryNode(active, site, name);
   };
 }
 
