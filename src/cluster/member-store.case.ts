@@ -4,6 +4,7 @@
  */
 import { existsSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
+import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import type { NodeInfo, NodePlace, Target } from './target-api.ts';
 
@@ -29,6 +30,8 @@ export type Behaviour =
   | 'blocks-joins'
   /** The target declares `isForgotten`, which logs each call and is true from the third on. */
   | 'forgets-late'
+  /** The other nodes stay connected to the first, and handle only the errors that a network causes. */
+  | 'handles-resets'
   /** The removal is refused. */
   | 'refuses'
   /** The error of the removal quotes secrets. */
@@ -48,6 +51,14 @@ async function send(url: string, body: string, signal: AbortSignal): Promise<str
   return response.text();
 }
 
+function stayConnected(url: URL): void {
+  connect(Number(url.port), url.hostname)
+    .on('error', (error: NodeJS.ErrnoException) => {
+      if (!['ECONNRESET', 'ECONNREFUSED', 'EPIPE'].includes(error.code ?? '')) throw error;
+    })
+    .on('close', () => setTimeout(stayConnected, NOTICE_MS, url));
+}
+
 function serve([name, host, port, primary, start]: readonly string[]): void {
   const values = new Map<string, string>();
   let isLossy = false;
@@ -57,6 +68,7 @@ function serve([name, host, port, primary, start]: readonly string[]): void {
   if (existsSync('removed') || (start === 'again' && !existsSync('data'))) process.exit(1);
   writeFileSync('data', '');
   if (name !== 'n1') console.log(start);
+  if (name !== 'n1' && has('handles-resets')) stayConnected(new URL(primary as string));
   const execute = (path: string, body: string): string => {
     const [, kind, key = ''] = path.split('/');
     if (kind === 'key' && body !== '') values.set(key, body);
