@@ -7,7 +7,7 @@
 set -eu
 dir=$(mktemp -d)
 cd "$dir"
-trap '[ ! -f redis.pid ] || kill "$(cat redis.pid)"; rm -rf "$dir"' EXIT
+trap '[ ! -f redis.pid ] || kill -KILL "$(cat redis.pid)"; rm -rf "$dir"' EXIT
 
 npm install --prefix . --cache npm-cache --silent "bee-queue@${1:-2.0.0}"
 echo "Bee-Queue ${1:-2.0.0}"
