@@ -165,13 +165,15 @@ test('a large --ops gets time for the operations that the handovers hold back', 
   expect(timeLimitMs * 1e6).toBeGreaterThan(2 * coverage!.minNs);
 });
 
-test.each<[PlanRequest, Partial<PlanContext>]>([
-  [{ system: 'galera' }, {}],
-  [{ system: 'etcd' }, { dynamicQuorum: true }],
+// The wait is 30 s or six failovers, whichever is longer.
+test.each<[PlanRequest, Partial<PlanContext>, number]>([
+  [{ system: 'galera' }, {}, 36e9],
+  [{ system: 'etcd' }, { dynamicQuorum: true }, 30e9],
 ])('a dynamic quorum settles before each handover, and keeps its majority: %j', async (...args) => {
-  const { faults } = await plan(...args);
+  const [flags, more, expectedNs] = args;
+  const { faults } = await plan(flags, more);
   const handovers = faults.flatMap(({ handover }) => handover ?? []);
-  expect(new Set(handovers.map(({ settleNs }) => settleNs))).toEqual(new Set([30e9]));
+  expect(new Set(handovers.map(({ settleNs }) => settleNs))).toEqual(new Set([expectedNs]));
   const kills = faults.filter(({ kind }) => kind === 'kill');
   expect(kills.map(({ shape }) => shape)).toEqual(['minority']);
 });
