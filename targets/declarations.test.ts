@@ -29,19 +29,6 @@ test.each([
   expect(JSON.stringify(target.knobs?.(first))).toContain(setting);
 });
 
-test.each([
-  [undefined, false],
-  ['4.4.29', false],
-  ['5.0.0', true],
-])('MongoDB %s gets a shorter timeout for its sync source: %s', async (version, isSet) => {
-  const node = { name: 'n1', places: [{ name: 'n1', ports: {} }] };
-  const program = (await loadTarget('mongodb')).value.program?.(
-    node as never,
-    { version } as never,
-  );
-  expect(program?.args?.join().includes('oplogNetworkTimeoutBufferSeconds')).toBe(isSet);
-});
-
 describe.each([...TARGETS, ...URLS])('%s', (name) => {
   const load = async () =>
     URLS.includes(name) ? loadUrlTarget({ address: name }) : (await loadTarget(name)).value;

@@ -5,7 +5,6 @@ import {
   type Knobs,
   type NodeInfo,
   type NodePlace,
-  type StartOptions,
   type Program,
   type Target,
   Unavailable,
@@ -34,13 +33,10 @@ const DATABASE = 'hermes';
 const MAX_VOTING_MEMBERS = 7;
 /** The replica set's `electionTimeoutMillis`. */
 const ELECTION_TIMEOUT_MS = 2_000;
-/** A short lifetime limits how long the transaction of a disconnected client can block others. */
-const TRANSACTION_LIFETIME = 'transactionLifetimeLimitSeconds=3';
-/**
- * By default, a secondary waits over 10 s for a partitioned sync source, and the new primary cannot commit until then.
- * A server before version 5 may reject these parameters.
- */
-const SHORT_SYNC_TIMEOUT = [
+const PARAMETERS = [
+  // A short lifetime limits how long the transaction of a disconnected client can block others.
+  'transactionLifetimeLimitSeconds=3',
+  // By default, a secondary waits over 10 s for a partitioned sync source, and the new primary cannot commit until then.
   'oplogNetworkTimeoutBufferSeconds=1',
   'oplogFetcherSteadyStateMaxFetcherRestarts=0',
 ];
@@ -145,10 +141,7 @@ async function teardown(nodes: readonly NodeInfo[], signal: AbortSignal): Promis
   );
 }
 
-function program(
-  { name, dataDir, places = [] }: NodeInfo,
-  { version = '' }: StartOptions,
-): Program {
+function program({ name, dataDir, places = [] }: NodeInfo): Program {
   const { host, ports } = places.find((node) => node.name === name) as NodePlace;
   const flags = {
     replSet: REPLICA_SET,
@@ -157,10 +150,7 @@ function program(
     port: ports['client'],
   };
   const args = Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`);
-  const sync = Number.parseInt(version) >= 5 ? SHORT_SYNC_TIMEOUT : [];
-  const parameters = [TRANSACTION_LIFETIME, ...sync].map(
-    (parameter) => `--setParameter=${parameter}`,
-  );
+  const parameters = PARAMETERS.map((parameter) => `--setParameter=${parameter}`);
   return { command: 'mongod', args: ['--nounixsocket', ...args, ...parameters], notAsRoot: true };
 }
 
