@@ -10,19 +10,27 @@ import type { Behaviour } from './member-store.case.ts';
 
 const TARGET = fileURLToPath(new URL('member-store.case.ts', import.meta.url));
 
-/** Injects one fault into n2, and returns the results, the changes that the store has executed, and how n2 was started. */
+/**
+ * Injects one fault into n2, and returns the results, the changes that the store has executed, and how n2 was started.
+ * The run lasts until an `overlapping` fault has ended.
+ */
 export async function changeMembers(
   dir: string,
   behaviour: readonly Behaviour[],
   fault: Partial<Fault>,
+  overlapping?: Partial<Fault> & Pick<Fault, 'forNs'>,
 ): Promise<Results & Record<'changes' | 'starts', readonly string[]>> {
-  const faults = [{ kind: 'member', nodes: ['n2'], atNs: 0.5e9, forNs: 1e6, ...fault }];
+  const first = { kind: 'member', nodes: ['n2'], atNs: 0.5e9, forNs: 1e6, ...fault };
+  const faults = overlapping === undefined ? [first] : [first, overlapping];
+  const seconds = 2 + (overlapping?.forNs ?? 0) / 1e9;
   const nemesis = join(dir, 'nemesis.mjs');
   writeFileSync(
     nemesis,
     `export default { name: 'one', schedule: () => ${JSON.stringify(faults)} };`,
   );
-  const flags = '--seed 1 --time-limit 2 --rate 200 --concurrency 3 --keys 2 --json'.split(' ');
+  const flags = `--seed 1 --time-limit ${seconds} --rate 200 --concurrency 3 --keys 2 --json`.split(
+    ' ',
+  );
   const argv = ['fuzz', '--target', TARGET, '--nemesis', nemesis, '--store', dir, ...flags];
   const env = { BEHAVIOUR: behaviour.join(), PGPASSWORD: 'correct-horse-battery' };
   const { stdout, stderr } = await start(argv, env).ended;

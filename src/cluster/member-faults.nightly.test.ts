@@ -32,6 +32,13 @@ test('a replacement that never joined is removed before the old node returns', a
   expect(results.faults[0]?.counters).toMatchObject({ replaced: 0, returned: 1 });
 });
 
+test('a temporary node leaves after an outage that outlasts the timeout of its removal', async () => {
+  const pause = { kind: 'pause', shape: 'one', nodes: ['n1'], atNs: 1.5e9, forNs: 13e9 } as const;
+  const join = { shape: 'join', nodes: [], forNs: 2e9 };
+  const { faults } = await changeMembers(dir, [], join, pause);
+  expect(faults[0]?.counters).toMatchObject({ dismissed: 1 });
+});
+
 test('a node that cannot leave is not emptied', async () => {
   const fault = { shape: 'remove', links: [['n3', 'n2']] } as const;
   const results = await changeMembers(dir, ['refuses', 'declares'], fault);

@@ -136,6 +136,8 @@ export interface Restorer {
   listRemaining(): NodeName[];
   /** Joins a new node, and yields the problem if that fails although no other fault has cut off or stopped nodes. */
   join(node: NodeName): Work<{ readonly hasJoined: boolean; readonly problem?: string }>;
+  /** Makes a node leave, and tries again on a healed network if another fault has cut off or stopped nodes. */
+  leave(node: NodeName): Work<boolean>;
   /** Lets a new node join in the background, until the members are restored. */
   admit(active: ActiveFault, node: NodeName): void;
   /** Waits until no fault cuts off or stops nodes, and then reverts the changes of all faults. */

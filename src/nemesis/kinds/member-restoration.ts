@@ -66,6 +66,10 @@ export class MemberRestoration implements Restorer {
       : { hasJoined, problem: this.#giveUp(node) };
   }
 
+  leave(node: NodeName): Work<boolean> {
+    return this.#retryAfterOutages(() => this.#site.members.leave(node));
+  }
+
   /** A system that admits no node might not readmit one either, so the remaining changes are skipped. */
   #giveUp(node: NodeName): string {
     this.missing.set(node, `${node} ${DID_NOT_JOIN}`);
@@ -147,7 +151,7 @@ export class MemberRestoration implements Restorer {
     const hasJoined = (yield* awaitJoin()) || (yield* this.#admitAgain(node, active));
     active.counters['joined'] = hasJoined ? 1 : 0;
     if (!hasJoined) active.error = this.#giveUp(node);
-    const hasLeft = yield* this.#retryAfterOutages(() => members.leave(node));
+    const hasLeft = yield* this.leave(node);
     this.#added.delete(node);
     active.counters['dismissed'] = hasLeft ? 1 : 0;
     if (hasJoined && !hasLeft) active.error = describeProblem(members, node, DID_NOT_LEAVE);

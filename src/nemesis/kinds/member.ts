@@ -139,7 +139,7 @@ function* join(active: ActiveFault, site: FaultSite, restorer: Restorer): Work<v
   active.counters['joined'] = hasJoined ? 1 : 0;
   active.undo = function* () {
     if (problem !== undefined) active.error = problem;
-    yield* removeTemporaryNode(active, site, name);
+    yield* removeTemporaryNode(active, site, restorer, name);
   };
 }
 
@@ -183,10 +183,10 @@ function* replace(active: ActiveFault, site: FaultSite, restorer: Restorer): Wor
     const isBlocking = !hasJoined && !isBuiltIn;
     if (isBlocking) {
       yield* restorer.restore();
-      yield* removeTemporaryNode(active, site, name);
+      yield* removeTemporaryNode(active, site, restorer, name);
     }
     yield* rejoin(active, site, restorer, [oldNode], replaced ? [oldNode] : []);
-    if (!isBlocking) yield* removeTemporaryNode(active, site, name);
+    if (!isBlocking) yield* removeTemporaryNode(active, site, restorer, name);
   };
 }
 
@@ -241,8 +241,15 @@ function* restore(active: ActiveFault, restorer: Restorer, nodes: readonly NodeN
  * Removes a node that was added for the duration of the fault. If it does not leave gracefully, it is removed by force,
  * unless no other node is serving.
  */
-function* removeTemporaryNode(active: ActiveFault, site: FaultSite, node: NodeName): Work<void> {
-  const hasLeft = yield* site.members.leave(node);
+function* removeTemporaryNode(
+  active: ActiveFault,
+  site: FaultSite,
+  restorer: Restorer,
+  node: NodeName,
+): Work<void> {
+  // Only the built-in store evicts a node that is removed by force. Elsewhere, it would remain a member.
+  const { isBuiltIn } = yield* site.members.describe();
+  const hasLeft = yield* (isBuiltIn ? site.members : restorer).leave(node);
   const statuses = (yield* site.statuses()) ?? [];
   if (!hasLeft && !statuses.some(({ id, state }) => id !== nodeId(node) && state === 'serving')) {
     active.error ??= `${node} was not removed: no other node is serving, so it may have the only copy of the data`;
