@@ -47,7 +47,7 @@ test('the effect of each exit in each circumstance', () => {
     restart    note       note       note       note       note       weak       crash      crash      crash
     completion note       crash      crash      crash      crash      crash      crash      crash      crash
     spared     note       note       note       note       note       weak       weak       weak       weak
-    abort      weak       weak       weak       weak       weak       weak       crash      weak       weak
+    abort      unknown    unknown    unknown    unknown    unknown    unknown    crash      unknown    unknown
     port       unknown    unknown    unknown    unknown    unknown    unknown    crash      unknown    unknown
     clock      unknown    unknown    unknown    unknown    unknown    unknown    crash      unknown    unknown
     knobs      weak       weak       weak       crash      crash      weak       crash      crash      crash

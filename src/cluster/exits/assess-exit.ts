@@ -16,7 +16,7 @@ export const EXIT_TABLE = {
   restart: ['note', 'note', 'note', 'weak', 'crash', 'crash'],
   completion: ['note', 'crash', 'crash', 'crash', 'crash', 'crash'],
   spared: ['note', 'note', 'note', 'weak', 'weak', 'weak'],
-  abort: ['weak', 'weak', 'weak', 'weak', 'crash', 'weak'],
+  abort: ['unknown', 'unknown', 'unknown', 'unknown', 'crash', 'unknown'],
   port: ['unknown', 'unknown', 'unknown', 'unknown', 'crash', 'unknown'],
   clock: ['unknown', 'unknown', 'unknown', 'unknown', 'crash', 'unknown'],
   knobs: ['weak', 'weak', 'crash', 'weak', 'crash', 'crash'],

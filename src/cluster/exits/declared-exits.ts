@@ -19,9 +19,6 @@ const INVOLUNTARY: readonly unknown[] = [
   139,
 ];
 
-/** The error of a socket that `ss -K` has aborted, as programs print it. A reset by the network gives ECONNRESET instead. */
-export const LOCAL_ABORT: DeclaredExit = /ECONNABORTED|software caused connection abort/i;
-
 export function parseDeclaredExits(mayExit: readonly unknown[] = []): DeclaredExit[] {
   return mayExit.map((entry) => {
     if (typeof entry === 'number') return entry;

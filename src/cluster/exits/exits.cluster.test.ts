@@ -27,15 +27,13 @@ test('another exception makes the pass weak, and is quoted without its secret', 
     expect(readFileSync(join(dir, 'latest', file), 'utf8')).not.toContain('correct-horse');
 });
 
-test('a node that exits with the error of a local abort is restarted, and the pass is weak', async () => {
+test('a node that exits with the error of an aborted socket makes the run unknown', async () => {
   const fault = { kind: 'disconnect', shape: 'one', links: [['n2', 'n1']] } as const;
-  const results = await changeMembers(dir, ['handles-resets'], fault);
-  expect(results).toMatchObject({
-    valid: true,
-    weak: true,
-    starts: expect.arrayContaining(['again']),
+  expect(await changeMembers(dir, ['handles-resets'], fault)).toMatchObject({
+    valid: 'unknown',
+    reason: 'beyond-promise',
+    why: expect.stringMatching(/ECONNABORTED.*n2 exited unexpectedly/),
   });
-  expect(results.weakReason).toMatch(/n2 exited after .*ECONNABORTED/);
 });
 
 /** Runs a store whose node ends its first incarnation with `exit` at its hundredth request. */

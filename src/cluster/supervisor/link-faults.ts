@@ -22,8 +22,6 @@ export interface HealResult {
 }
 
 export class LinkFaults {
-  /** Whether the kernel has been asked to abort sockets, whose owners then get an error that no network causes. */
-  hasAborted = false;
   readonly #proxy: Links | undefined;
   readonly #packets: NodePackets | string;
   readonly #active = new Map<number, Undo>();
@@ -88,7 +86,6 @@ export class LinkFaults {
   async reset(links: readonly Link[]): Promise<number> {
     if (this.#proxy !== undefined) return this.#proxy.disconnect(links);
     if (typeof this.#packets === 'string') throw new Error(NO_PROXY);
-    this.hasAborted = true;
     return this.#packets.disconnect(links);
   }
 

@@ -19,7 +19,7 @@ import { nameOfSpec, restoreTarget } from '../target/restore-target.ts';
 import type { TargetSecret, TargetSpec } from '../target/target-spec.ts';
 import { createHandler, createObjectHandler, type Methods, Rpc } from '../control/rpc.ts';
 import type { Driver, DriverEvent } from '../driver.ts';
-import { isDeclared, LOCAL_ABORT } from '../exits/declared-exits.ts';
+import { isDeclared } from '../exits/declared-exits.ts';
 import { type ExitEvent, assessExit } from '../exits/assess-exit.ts';
 import { removeClusterDirectory } from '../state/data-directory.ts';
 import { FILES } from '../state/state-directory.ts';
@@ -107,16 +107,13 @@ export class Supervisor {
     // A node that exits before the cluster is up has failed to start, whatever the target declares.
     const isDesigned = this.#startupMs !== undefined && isDeclared(exit, this.#config.mayExit);
     const declared = isDesigned && 'as its target declares';
-    const isAborted = this.#cluster.linkFaults.hasAborted && isDeclared(exit, [LOCAL_ABORT]);
-    const abort = isAborted && 'after disconnect had aborted its socket';
-    if (exit.type === 'excused-exit') return assessExit(exit, { declared, abort });
+    if (exit.type === 'excused-exit') return assessExit(exit, { declared });
     const isOverdue = this.#programFaults.exited(node);
     const disk = isOverdue && 'before its disk fault could be healed';
-    const assessed = assessExit(exit, { declared, abort, disk });
+    const assessed = assessExit(exit, { declared, disk });
     if (isOverdue && assessed.type === 'excused-exit') return assessed;
     const reviewed = this.#members.reviewExit(assessed);
-    const needsRestart = isDesigned || (isAborted && reviewed.type === 'excused-exit');
-    if (needsRestart && !reviewed.circumstances?.membership) this.#restart(node).catch(() => {});
+    if (isDesigned && !reviewed.circumstances?.membership) this.#restart(node).catch(() => {});
     return reviewed;
   }
 

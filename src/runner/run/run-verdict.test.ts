@@ -273,6 +273,46 @@ test('the signature of a crash omits paths, because each run has its own directo
   });
 });
 
+describe('after disconnect', () => {
+  const faults = [record('disconnect', true)];
+  const ABORT = 'read: software caused connection abort';
+  const decideWith = (run: object, checked: Verdict = VALID) =>
+    decideRunVerdict(checked, { ...quiet, faults, ...run }, strict).valid;
+  const later = Array.from({ length: 5 }, () => 'serving');
+  const traceback = ['Traceback (most recent call last):', '  File "a.py", line 1, in <module>'];
+
+  test.each<[string, Partial<TimedExit>, boolean | 'unknown']>([
+    ['the abort', { log: [ABORT] }, 'unknown'],
+    ["musl's message", { log: ['read: Connection aborted'] }, 'unknown'],
+    ['a signal after the abort', { code: null, signal: 'SIGABRT', log: [ABORT] }, 'unknown'],
+    [
+      'an exception that the abort caused',
+      { output: [ABORT, ...later, ...traceback, 'RuntimeError: lost the peer'] },
+      'unknown',
+    ],
+    ['a reset', { log: ['read: connection reset by peer'] }, false],
+    ['another error long after the abort', { output: [ABORT, ...later, 'boom'] }, false],
+    ['a programming error', { output: [ABORT, ...traceback, 'KeyError: 1'] }, false],
+    ['a segmentation fault', { code: null, signal: 'SIGSEGV', log: [ABORT, 'closing'] }, false],
+  ])('an exit with %s', (_, exit, valid) => {
+    expect(decideWith({ crashes: [{ ...CRASH, ...exit }] })).toBe(valid);
+  });
+
+  test('a panic counts unless it names the abort', () => {
+    const panics = (error: string) => [{ node: 'n2', line: 1, excerpt: [`panic: ${error}`] }];
+    expect(decideWith({ panics: panics(ABORT) })).toBe('unknown');
+    expect(decideWith({ panics: panics(ABORT), crashes: [CRASH] })).toBe('unknown');
+    expect(decideWith({ panics: panics('bad index') })).toBe(false);
+  });
+
+  test('the abort excuses no violation, no other crash, and nothing without the fault', () => {
+    const crashes = [{ ...CRASH, log: [ABORT] }];
+    expect(decideWith({ crashes }, INVALID)).toBe(false);
+    expect(decideWith({ crashes: [...crashes, { ...CRASH, node: 'n3' }] })).toBe(false);
+    expect(decideWith({ crashes, faults: [record('kill', true)] })).toBe(false);
+  });
+});
+
 test.each([
   ['the crash of a node with a moved clock', VALID, CRASH.node, true, 'unknown'],
   ['the crash of another node', VALID, 'n9', true, false],

@@ -6,6 +6,7 @@ import { decide, type Finding } from '../obligations/finding.ts';
 import { explainUnmet, listWeaknesses } from '../obligations/obligation.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Span } from '../plan/sim-conditions.ts';
+import { excuseAbortedSocket } from './aborted-socket.ts';
 import { beyondPromise } from './damaged-nodes.ts';
 import { explainWeakExits, groupExits } from './excused-exits.ts';
 import { excuseExhaustion } from './payload-verdict.ts';
@@ -45,6 +46,7 @@ const RULES: readonly Rule[] = [
   ['premise', ({ unmet, verdict }) => explainUnmet(verdict.valid, unmet)],
   ['excuse', beyondPromise],
   ['excuse', doubts.clockMoved],
+  ['excuse', excuseAbortedSocket],
   ['excuse', excuseExhaustion],
   [
     'weak',

@@ -1,0 +1,37 @@
+/**
+ * Without the link proxy, `disconnect` makes the kernel abort sockets. Their owners then get ECONNABORTED, whereas a
+ * reset by the network gives ECONNRESET, so a server that fails with that error may be correct.
+ */
+import type { Anomaly } from '../../checkers/verdict.ts';
+import { getEffect } from '../../cluster/exits/assess-exit.ts';
+import { classifyExit } from '../../cluster/exits/classify-exit.ts';
+import { isDeclared } from '../../cluster/exits/declared-exits.ts';
+import type { Doubt } from '../obligations/finding.ts';
+import type { RunFacts } from './run-facts.ts';
+import type { TimedExit } from './run-record.ts';
+
+/** The error's name, and its messages in glibc and musl. */
+const ABORT = /ECONNABORTED|software caused connection abort|connection aborted/i;
+
+/** A log cannot prove what has caused a crash, so such a run is unknown, and never passes. */
+export function excuseAbortedSocket({ faults, crashes, verdict }: RunFacts): Doubt | undefined {
+  const hasDisconnected = faults.some(
+    ({ fault, startNs }) => fault.kind === 'disconnect' && startNs !== undefined,
+  );
+  if (verdict.valid !== false || !hasDisconnected) return undefined;
+  const { anomalies } = verdict;
+  if (!anomalies.every((anomaly) => reportsAbort(anomaly, crashes))) return undefined;
+  return {
+    reason: 'beyond-promise',
+    why: `A process failed after the disconnect fault had caused ECONNABORTED, where a network causes ECONNRESET. If that error is the cause, handle both alike, or select other faults with --nemesis. ${anomalies[0]?.why}`,
+  };
+}
+
+function reportsAbort({ type, why, detail }: Anomaly, crashes: readonly TimedExit[]): boolean {
+  if (type === 'panic') return ABORT.test(why);
+  const exit = crashes.find(({ node }) => type === 'crash' && node === detail?.['node']);
+  if (exit === undefined || getEffect('abort', exit) !== 'unknown') return false;
+  // An uncaught exception may name the error only as one of its causes.
+  const report = classifyExit(exit) === 'exception' ? (exit.output ?? exit.log) : [];
+  return isDeclared(exit, [ABORT]) || [why, ...report].some((line) => ABORT.test(line));
+}
