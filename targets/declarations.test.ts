@@ -29,6 +29,12 @@ test.each([
   expect(JSON.stringify(target.knobs?.(first))).toContain(setting);
 });
 
+test('MongoDB gets a shorter timeout for its sync source even if its version is unknown', async () => {
+  const node = { name: 'n1', places: [{ name: 'n1', ports: {} }] };
+  const program = (await loadTarget('mongodb')).value.program?.(node as never, {} as never);
+  expect(program?.args).toContain('--setParameter=oplogNetworkTimeoutBufferSeconds=1');
+});
+
 describe.each([...TARGETS, ...URLS])('%s', (name) => {
   const load = async () =>
     URLS.includes(name) ? loadUrlTarget({ address: name }) : (await loadTarget(name)).value;
