@@ -12,7 +12,7 @@ const TARGET = fileURLToPath(new URL('member-store.case.ts', import.meta.url));
 
 /**
  * Injects one fault into n2, and returns the results, the changes that the store has executed, and how n2 was started.
- * The run lasts until an `overlapping` fault has ended.
+ * An `overlapping` fault extends the run by its duration.
  */
 export async function changeMembers(
   dir: string,
@@ -28,9 +28,8 @@ export async function changeMembers(
     nemesis,
     `export default { name: 'one', schedule: () => ${JSON.stringify(faults)} };`,
   );
-  const flags = `--seed 1 --time-limit ${seconds} --rate 200 --concurrency 3 --keys 2 --json`.split(
-    ' ',
-  );
+  const load = `--time-limit ${seconds} --rate 200 --concurrency 3 --keys 2`;
+  const flags = `--seed 1 ${load} --json`.split(' ');
   const argv = ['fuzz', '--target', TARGET, '--nemesis', nemesis, '--store', dir, ...flags];
   const env = { BEHAVIOUR: behaviour.join(), PGPASSWORD: 'correct-horse-battery' };
   const { stdout, stderr } = await start(argv, env).ended;

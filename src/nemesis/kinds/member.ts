@@ -247,7 +247,7 @@ function* removeTemporaryNode(
   restorer: Restorer,
   node: NodeName,
 ): Work<void> {
-  // Only the built-in store evicts a node that is removed by force. Elsewhere, it would remain a member.
+  // A node that fails to leave may remain a member. The built-in store evicts it, and a retry would change its seeds.
   const { isBuiltIn } = yield* site.members.describe();
   const hasLeft = yield* (isBuiltIn ? site.members : restorer).leave(node);
   const statuses = (yield* site.statuses()) ?? [];

@@ -23,7 +23,7 @@ export function excuseAbortedSocket({ faults, crashes, verdict }: RunFacts): Dou
   if (!anomalies.every((anomaly) => reportsAbort(anomaly, crashes))) return undefined;
   return {
     reason: 'beyond-promise',
-    why: `A process failed after the disconnect fault had caused ECONNABORTED, where a network causes ECONNRESET. If that error is the cause, handle both alike, or select other faults with --nemesis. ${anomalies[0]?.why}`,
+    why: `A process failed after the disconnect fault had caused ECONNABORTED, where a network causes ECONNRESET. If that error is the cause, handle it like ECONNRESET, or select other faults with --nemesis. ${anomalies[0]?.why}`,
   };
 }
 
