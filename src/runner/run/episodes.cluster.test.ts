@@ -5,6 +5,7 @@ import { afterAll, expect, test } from 'vitest';
 import { start } from '../../cli/start.case.ts';
 import { usePrivateStateDirectory } from '../../cluster/lab.case.ts';
 import { testDirectory } from '../../history/directory.case.ts';
+import type { Plan } from '../plan/plan.ts';
 import type { Results } from './results.ts';
 import type { Defect } from './voting-store.case.ts';
 
@@ -62,9 +63,12 @@ test(
 test(
   'a leader that aborts when it is removed is found',
   async () => {
-    const { code, summary } = await fuzz('removed-leader-aborts');
-    expect(code).toBe(1);
-    expect(summary).toMatch(/n\d crashed .*SIGABRT/);
+    const { code, summary, read } = await fuzz('removed-leader-aborts');
+    expect(code, summary).toBe(1);
+    expect(summary).toMatch(/n2 crashed .*SIGABRT/);
+    // The seed has drawn another node, so the run must have moved the removal to the leader.
+    const { faults } = JSON.parse(read('plan.json')) as Plan;
+    expect(faults.find(({ episode }) => episode?.action === 'removal')?.nodes).toEqual(['n3']);
   },
   TIMEOUT_MS,
 );

@@ -38,6 +38,11 @@ function store(name: string, value: string, writer: string): void {
   renameSync(join(STORE_DIR, `.${writer}`), join(STORE_DIR, name));
 }
 
+/** An election may follow any query, so a defect that depends on the reported leader needs one that never changes. */
+function reportLeader(): string | undefined {
+  return has('removed-leader-aborts') ? 'n2' : load('leader');
+}
+
 function serve([name = '', host, port, list = '', ...knobs]: readonly string[]): void {
   const hasKnob = knobs.includes(KNOB);
   console.log(hasKnob ? 'started with the knob' : 'started with the defaults');
@@ -62,7 +67,7 @@ function serve([name = '', host, port, list = '', ...knobs]: readonly string[]):
   }, HEARTBEAT_MS);
   const execute = ([, kind, key]: readonly string[], body: string): string | undefined => {
     if (kind === 'ping') return '';
-    if (kind === 'leave' && has('removed-leader-aborts') && load('leader') === name)
+    if (kind === 'leave' && has('removed-leader-aborts') && reportLeader() === name)
       process.abort();
     if (!hasMajority() || !hears(load('leader'))) return undefined;
     if (kind === 'compact') store('snapshot', 'yes', name);
@@ -97,7 +102,7 @@ const target: Target = {
   survives: { data: 'disk' },
   knobs: () => ({ snapshots: [{ args: [KNOB] }] }),
   maintenance: { compact: (node, signal) => send(node, 'compact', signal) },
-  leader: async () => (has('leader-never-responds') ? new Promise(() => {}) : load('leader')),
+  leader: async () => (has('leader-never-responds') ? new Promise(() => {}) : reportLeader()),
   program({ name, places = [] }) {
     const { host = '', ports } = places.find((place) => place.name === name) ?? {};
     const urls = places.map((place) => [
