@@ -205,6 +205,10 @@ describe('hermes cluster fault', () => {
     expect(await view()).toEqual(['n1', 'n3']);
     expect(await run(kind, 'heal')).toContain('1 rejoined');
     expect((await view()).toSorted()).toEqual(['n1', 'n2', 'n3']);
+
+    await run(kind, 'fault', 'member:join');
+    await run(kind, 'kill', 'n2');
+    expect(await run(kind, 'heal')).toMatch(/^healing .* may wait for the restart of n2 .*\n#\d+ /);
   });
 });
 

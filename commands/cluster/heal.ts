@@ -18,7 +18,9 @@ export default class ClusterHealCommand extends HermesCommand {
   async run(): Promise<object> {
     const { argv, flags } = await this.parse(ClusterHealCommand);
     const { healFaults } = await import('../../src/cli/cluster/faults.ts');
-    const { healed, lines } = await healFaults(flags.name, argv.map(String));
+    const { healed, lines } = await healFaults(flags.name, argv.map(String), (line) =>
+      this.log(line),
+    );
     for (const line of lines) this.log(line);
     return { healed };
   }

@@ -103,6 +103,7 @@ function assertSupported(capabilities: Capabilities, capability: keyof Capabilit
 export async function healFaults(
   cluster: string,
   words: readonly string[],
+  print: (line: string) => void,
 ): Promise<{ healed: readonly FaultReport[]; lines: readonly string[] }> {
   return withSupervisor(cluster, async (supervisor, { faults }) => {
     const ids = words.map((word) => Number(word.replace(/^#/, '')));
@@ -115,6 +116,13 @@ export async function healFaults(
     const selectedFaults = faults.filter(({ id, kind }) =>
       ids.length > 0 ? ids.includes(id) : kind !== 'kill',
     );
+    const down = faults
+      .filter((fault) => fault.kind === 'kill' && !selectedFaults.includes(fault))
+      .flatMap(({ nodes }) => (nodes === 'leader' ? [] : nodes))
+      .join(' ');
+    const restart = `hermes cluster restart ${down}${nameFlag(cluster)}`;
+    if (down !== '' && selectedFaults.some(({ kind }) => kind === 'member'))
+      print(`healing a membership change may wait for the restart of ${down} (${restart})`);
     const healed = await Promise.all(
       selectedFaults.map(({ id }) => supervisor.call('undo', { id })),
     );
@@ -123,16 +131,8 @@ export async function healFaults(
         ? `#${report.id} could not be healed: ${report.error} (to retry: hermes cluster heal ${report.id}${nameFlag(cluster)})`
         : `#${report.id} healed: ${report.error ?? formatEffect(report)}`,
     );
-    const remainingKills = faults.filter(
-      (fault) => fault.kind === 'kill' && !selectedFaults.includes(fault),
-    );
     if (healed.length === 0) lines.push('no active faults');
-    if (remainingKills.length > 0) {
-      const names = remainingKills
-        .flatMap(({ nodes }) => (nodes === 'leader' ? [] : nodes))
-        .join(' ');
-      lines.push(`  still down: ${names} (hermes cluster restart ${names}${nameFlag(cluster)})`);
-    }
+    if (down !== '') lines.push(`  still down: ${down} (${restart})`);
     return { healed, lines };
   });
 }
