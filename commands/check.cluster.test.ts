@@ -53,6 +53,7 @@ test.each([
   [VALID, { valid: 'unknown', reason: 'time', why: 'The check timed out.' }, 0, 0],
   [VALID, { valid: false, anomalies: [{ type: 'G2', why: 'A cycle.', operations: [] }] }, 0, 0],
   [INVALID, { valid: 'unknown', reason: 'beyond-promise', why: 'Damaged files.' }, 2, 1],
+  [INVALID, { valid: 'unknown', reason: 'aborted-socket', why: 'A crash.' }, 1, 1],
   [INVALID, { valid: 'unknown', reason: 'not-recovered', why: 'No leader.' }, 1, 1],
 ])('adds what a run found outside its history (%#)', async (history, results, ofRun, ofHistory) => {
   const run = mkdtempSync(join(dir, 'run-'));

@@ -18,6 +18,10 @@ n1 → n2 n3  INV k3 ts 4.1
 n2 → n1     ACK k3 ts 4.1
 n3 → n1     ACK k3 ts 4.1     the write is now complete
 
+aborted-socket, ECONNABORTED
+This reason for an unknown verdict means that a process failed after it had logged ECONNABORTED. The disconnect fault causes that error where a network causes ECONNRESET. Handle both alike, or select other faults.
+hermes fuzz --target etcd --nemesis partition,kill,pause
+
 action, actions
 A function of a test file that the clients call, such as a request that places an order. A call is ok if the function returns, failed if it certainly had no effect, and indeterminate otherwise. Each key receives about ten calls, many of them simultaneously.
 actions: { order: ({ http, key }) => http.post('/orders', { key }) }
@@ -624,7 +628,7 @@ The process that starts a cluster's nodes and injects faults into them. If the s
 hermes cluster status
 
 suspect, suspects
-A possible failure that is not confirmed. In the run of a test file, it is a key that has stopped changing while an eventually assertion is false. It becomes a violation if that lasts for the settling time. In a hunt, it is a run whose system stopped responding or did not recover.
+A possible failure that is not confirmed. In the run of a test file, it is a key that has stopped changing while an eventually assertion is false. It becomes a violation if that lasts for the settling time. In a hunt, it is a run whose system stopped responding, did not recover, or had a crash that a fault may explain.
 ? suspect: "every job runs" is false for key 7, whose state has stopped changing
 
 sweep, sweeps

@@ -30,6 +30,7 @@ export type UnknownReason =
   | 'ambiguous'
   | 'fault-not-applied'
   | 'beyond-promise'
+  | 'aborted-socket'
   | 'initial-check'
   | 'no-response'
   | 'not-served'

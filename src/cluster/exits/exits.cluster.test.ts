@@ -31,7 +31,7 @@ test('a node that exits with the error of an aborted socket makes the run unknow
   const fault = { kind: 'disconnect', shape: 'one', links: [['n2', 'n1']] } as const;
   expect(await changeMembers(dir, ['handles-resets'], fault)).toMatchObject({
     valid: 'unknown',
-    reason: 'beyond-promise',
+    reason: 'aborted-socket',
     why: expect.stringMatching(/ECONNABORTED.*n2 exited unexpectedly/),
   });
 });

@@ -150,7 +150,7 @@ function explainVerdict(verdict: VerdictDocument): string {
   if (reason === NOT_ATOMIC)
     return 'These calls are not atomic. Only you know whether they should be, so this is neither a pass nor a failure.';
   if (valid === 'unknown')
-    return `This is neither a pass nor a failure${reason === undefined ? '' : ` (${reason})`}: the history is inconclusive or could not be checked within the limits.`;
+    return `This is neither a pass nor a failure${reason === undefined ? '' : ` (${reason})`}: the run is inconclusive, or its history could not be checked within the limits.`;
   if (verdict.anomalies[0]?.type === 'invariant-violation')
     return 'The transactions violated one of their invariants, which the isolation level may well allow.';
   if (verdict.anomalies[0] !== undefined && findSuiteDetail(verdict.anomalies[0]) !== undefined)

@@ -291,6 +291,13 @@ describe('after disconnect', () => {
       'unknown',
     ],
     ['a reset', { log: ['read: connection reset by peer'] }, false],
+    ["urllib3's reset", { log: ["('Connection aborted.', ConnectionResetError(104))"] }, false],
+    [
+      "Axios's timeout",
+      { log: ['AxiosError: timeout exceeded', "  code: 'ECONNABORTED',"] },
+      false,
+    ],
+    ["Node's abort", { log: ['Error: read ECONNABORTED', "  code: 'ECONNABORTED',"] }, 'unknown'],
     ['another error long after the abort', { output: [ABORT, ...later, 'boom'] }, false],
     ['a programming error', { output: [ABORT, ...traceback, 'KeyError: 1'] }, false],
     ['a segmentation fault', { code: null, signal: 'SIGSEGV', log: [ABORT, 'closing'] }, false],
@@ -303,6 +310,8 @@ describe('after disconnect', () => {
     expect(decideWith({ panics: panics(ABORT) })).toBe('unknown');
     expect(decideWith({ panics: panics(ABORT), crashes: [CRASH] })).toBe('unknown');
     expect(decideWith({ panics: panics('bad index') })).toBe(false);
+    const crashes = [{ ...CRASH, log: [ABORT] }];
+    expect(decideWith({ panics: panics('bad index'), crashes })).toBe(false);
   });
 
   test('the abort excuses no violation, no other crash, and nothing without the fault', () => {
@@ -323,7 +332,7 @@ test.each([
     { fault: { kind: 'clock' }, nodes: [node], startNs: 1 },
   ] as unknown as FaultRecord[];
   const run = { ...quiet, crashes: [CRASH], faults };
-  expect(decideRunVerdict(checked, run, { allowMissingFaults: true, distortsWaits }).valid).toBe(
-    valid,
+  expect(decideRunVerdict(checked, run, { allowMissingFaults: true, distortsWaits })).toMatchObject(
+    { valid, ...(valid === 'unknown' && { detail: { crashed: true } }) },
   );
 });

@@ -47,6 +47,13 @@ test('an unknown verdict is suspect if the cluster did not recover, and otherwis
   expect(classify({ valid: 'unknown', reason: 'budget' })).toBe('unknown verdict (budget)');
 });
 
+test('a crash that a fault may explain is suspect, unlike an anomaly after file damage', () => {
+  const unknown = (reason: string, detail = {}) => classify({ valid: 'unknown', reason, detail });
+  expect(unknown('aborted-socket')).toEqual(['suspect', 'suspect aborted-socket']);
+  expect(unknown('beyond-promise', { crashed: true })[0]).toBe('suspect');
+  expect(unknown('beyond-promise')).toBe('unknown verdict (beyond-promise)');
+});
+
 test('a run without responses is suspect, unless its client or its faults explain that', () => {
   const unanswered = (successes: number, served: string[], plan = {}, nemesis: object[] = []) => {
     const run = {

@@ -73,6 +73,7 @@ export const SUSPECT_REASONS: ReadonlySet<UnknownReason> = new Set([
   'not-served',
   'livelock',
   'no-response',
+  'aborted-socket',
 ]);
 
 /** No caveat about consistency excuses these anomalies. */
@@ -149,6 +150,8 @@ function isSuspect(
   { plan, history }: FinishedRun,
   served: readonly string[],
 ): boolean {
+  // A crash that a fault may explain may also be a bug, so the hunt must not pass.
+  if (detail?.['crashed'] === true) return true;
   if (reason !== 'no-response') return SUSPECT_REASONS.has(reason);
   // The simulator and a test file have their own checks of liveness, and an action may fail by design.
   if (plan.sim !== undefined || plan.workload.isTest) return false;

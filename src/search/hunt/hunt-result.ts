@@ -50,7 +50,7 @@ export interface HuntResult {
 }
 
 /**
- * How a run counts. A `failed` run is invalid, and a `suspect` one did not recover or stopped responding. A
+ * How a run counts. A `failed` run is invalid, and a `suspect` one may have failed, as `GroupStatus` describes. A
  * `wasted` run tested nothing, for example because its cluster did not start or almost no operation succeeded.
  */
 export type RunClass = 'passed' | 'failed' | 'suspect' | 'wasted';
@@ -58,7 +58,8 @@ export type RunClass = 'passed' | 'failed' | 'suspect' | 'wasted';
 /**
  * - `new`: a bug that fails the hunt.
  * - `unpromised`: a violation of a guarantee that the vendor does not give. `caveat` says why.
- * - `suspect`: the cluster did not recover or stopped responding, which hermes cannot prove to be a bug.
+ * - `suspect`: the cluster did not recover, stopped responding or had a crash that a fault may explain, which hermes
+ *   cannot prove to be a bug.
  * - `known`: `--known` lists the signature.
  */
 export type GroupStatus = 'new' | 'unpromised' | 'suspect' | 'known';

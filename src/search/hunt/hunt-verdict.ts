@@ -88,7 +88,7 @@ function explainUnknown({ runs, groups, coverage }: Tally): string | undefined {
   if (groups.some(({ status }) => status === 'unpromised'))
     return 'Some runs violated a guarantee that the system does not promise. Require it with --expect, or accept the signatures with --known.';
   if (groups.some(({ status }) => status === 'suspect'))
-    return 'In some runs, the system stopped responding, or did not recover after the faults were healed. Read the logs, or accept the signatures with --known.';
+    return 'In some runs, the system stopped responding, did not recover after the faults were healed, or had a crash that a fault may explain. Read the logs, or accept the signatures with --known.';
   if (coverage.needsFaults === true && counted >= minRuns && coverage.faults.effective < MIN_FAULTS)
     return `${plural(coverage.faults.effective, 'fault')} took effect, but a hunt needs ${MIN_FAULTS} to pass. Allow more time with --for.`;
   // A plain round is a single run, but has the faults of many, and may take most of a short hunt.
