@@ -12,15 +12,15 @@ export interface Word {
 
 /** Each entry has a line of spellings, a line with the definition, and an example. The entries are in alphabetical order. */
 const TEXT = `
+aborted-socket, ECONNABORTED
+This reason for an unknown verdict means that a process failed after it had logged ECONNABORTED. The disconnect fault causes that error where a network causes ECONNRESET. Handle both alike, or select other faults.
+hermes fuzz --target etcd --nemesis partition,kill,pause
+
 ACK
 In the Hermes protocol, a replica's response to an INV, which promises that the replica will not serve an older value of the key. A write completes when every other member of the view has sent an ACK with its timestamp.
 n1 → n2 n3  INV k3 ts 4.1
 n2 → n1     ACK k3 ts 4.1
 n3 → n1     ACK k3 ts 4.1     the write is now complete
-
-aborted-socket, ECONNABORTED
-This reason for an unknown verdict means that a process failed after it had logged ECONNABORTED. The disconnect fault causes that error where a network causes ECONNRESET. Handle both alike, or select other faults.
-hermes fuzz --target etcd --nemesis partition,kill,pause
 
 action, actions
 A function of a test file that the clients call, such as a request that places an order. A call is ok if the function returns, failed if it certainly had no effect, and indeterminate otherwise. Each key receives about ten calls, many of them simultaneously.
