@@ -203,10 +203,17 @@ describe.runIf(PROGRAMS.postgres)(
       while (free.length === 0) await sleep(5);
       const slot = free.pop();
       let isOwned = true;
+      let isIdle = false;
+      const pause = async (ms) => {
+        isIdle = true;
+        await sleep(ms);
+        isIdle = false;
+      };
       slot.onBreak = () => {
         slot.client = undefined;
-        if (isOwned && !process.env.FIXED) free.unshift(slot);
-        isOwned &&= Boolean(process.env.FIXED);
+        if (process.env.FIXED || !isOwned || !isIdle) return;
+        free.unshift(slot);
+        isOwned = false;
       };
       try {
         if (!slot.client) {
@@ -215,7 +222,7 @@ describe.runIf(PROGRAMS.postgres)(
           slot.client = client;
         }
         const { client } = slot;
-        return await work((...args) => client.query(...args)).catch(async (error) => {
+        return await work((...args) => client.query(...args), pause).catch(async (error) => {
           await slot.client?.query('ROLLBACK');
           throw error;
         });
@@ -224,10 +231,10 @@ describe.runIf(PROGRAMS.postgres)(
       }
     }
     const routes = {
-      add: (key) => use(async (query) => {
+      add: (key) => use(async (query, pause) => {
         await query('BEGIN');
         await query('INSERT INTO entries VALUES ($1, -10)', [key]);
-        await sleep(400);
+        await pause(400);
         await query('INSERT INTO entries VALUES ($1, 10)', [key]);
         await query('COMMIT');
       }),
