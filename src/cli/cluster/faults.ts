@@ -4,7 +4,7 @@ import { sleep } from '../../base/timers.ts';
 import { UserError } from '../../base/user-error.ts';
 import { formatEffect } from '../../nemesis/effect-text.ts';
 import { formatFault } from '../../nemesis/fault-text.ts';
-import type { FaultReport } from '../../nemesis/fault.ts';
+import type { Fault, FaultReport } from '../../nemesis/fault.ts';
 import type { Capabilities } from '../../cluster/system.ts';
 import {
   parseNodeNames,
@@ -116,13 +116,10 @@ export async function healFaults(
     const selectedFaults = faults.filter(({ id, kind }) =>
       ids.length > 0 ? ids.includes(id) : kind !== 'kill',
     );
-    const down = faults
-      .filter((fault) => fault.kind === 'kill' && !selectedFaults.includes(fault))
-      .flatMap(({ nodes }) => (nodes === 'leader' ? [] : nodes))
-      .join(' ');
-    const restart = `hermes cluster restart ${down}${nameFlag(cluster)}`;
-    if (down !== '' && selectedFaults.some(({ kind }) => kind === 'member'))
-      print(`healing a membership change may wait for the restart of ${down} (${restart})`);
+    const remaining = faults.filter((fault) => !selectedFaults.includes(fault));
+    const awaited = describeKills(cluster, remaining);
+    if (awaited !== undefined && selectedFaults.some(({ kind }) => kind === 'member'))
+      print(`healing a membership change may wait for the restart of ${awaited}`);
     const healed = await Promise.all(
       selectedFaults.map(({ id }) => supervisor.call('undo', { id })),
     );
@@ -132,9 +129,19 @@ export async function healFaults(
         : `#${report.id} healed: ${report.error ?? formatEffect(report)}`,
     );
     if (healed.length === 0) lines.push('no active faults');
-    if (down !== '') lines.push(`  still down: ${down} (${restart})`);
+    const down = describeKills(cluster, (await supervisor.call('describe', {})).faults);
+    if (down !== undefined) lines.push(`  still down: ${down}`);
     return { healed, lines };
   });
+}
+
+/** Names the killed nodes, if there are any, and the command that restarts them. */
+function describeKills(cluster: string, faults: readonly Fault[]): string | undefined {
+  const names = faults
+    .flatMap(({ kind, nodes }) => (kind === 'kill' && nodes !== 'leader' ? nodes : []))
+    .join(' ');
+  if (names === '') return undefined;
+  return `${names} (hermes cluster restart ${names}${nameFlag(cluster)})`;
 }
 
 function parseParams(texts: readonly string[]): Record<string, number> {
