@@ -10,12 +10,8 @@ import type { Doubt } from '../obligations/finding.ts';
 import type { RunFacts } from './run-facts.ts';
 import type { TimedExit } from './run-record.ts';
 
-/**
- * The error's name, and its messages in glibc and musl. Axios gives that code to its timeouts, and urllib3 wraps every
- * reset in `('Connection aborted.', …)`, so those forms do not count.
- */
-const ABORT =
-  /(?<!code: ')ECONNABORTED|software caused connection abort|connection aborted(?!\.')/i;
+/** The error's name, and its messages in glibc and musl. urllib3 wraps every reset in `('Connection aborted.', …)`. */
+const ABORT = /ECONNABORTED|software caused connection abort|connection aborted(?!\.')/i;
 
 /** A log cannot prove what has caused a crash, so such a run is unknown, and never passes. */
 export function excuseAbortedSocket({ faults, crashes, verdict }: RunFacts): Doubt | undefined {
@@ -28,16 +24,21 @@ export function excuseAbortedSocket({ faults, crashes, verdict }: RunFacts): Dou
   return {
     reason: 'aborted-socket',
     why: `A process failed after it had logged ECONNABORTED, which the disconnect fault causes where a network causes ECONNRESET. If that error is the cause, handle it like ECONNRESET, or select other faults with --nemesis. ${anomalies[0]?.why}`,
+    detail: { crashes: anomalies.length },
   };
 }
 
 function reportsAbort({ type, why, detail }: Anomaly, crashes: readonly TimedExit[]): boolean {
-  if (type === 'panic') return ABORT.test(why);
+  const isAbort = (line: string): boolean => ABORT.test(line);
+  const excerpt = (detail?.['log'] ?? []) as readonly string[];
+  if (type === 'panic') return [why, ...excerpt].some(isAbort);
   const exit = crashes.find(({ node }) => type === 'crash' && node === detail?.['node']);
   if (exit === undefined || getEffect('abort', exit) !== 'unknown') return false;
-  // A panic with another cause is a failure of its own, even if the log also has the error.
-  if (typeof detail?.['fatalLine'] === 'number') return ABORT.test(why);
   // An uncaught exception may name the error only as one of its causes.
   const report = classifyExit(exit) === 'exception' ? (exit.output ?? exit.log) : [];
-  return isDeclared(exit, [ABORT]) || [why, ...report].some((line) => ABORT.test(line));
+  if (detail?.['fatalLine'] === null)
+    return isDeclared(exit, [ABORT]) || [why, ...report].some(isAbort);
+  // A panic with another cause is a failure of its own, even if the log has the error elsewhere.
+  const causes = (exit.output ?? exit.log).filter((line) => line.startsWith('Caused by: '));
+  return [why, ...excerpt, ...causes].some(isAbort);
 }

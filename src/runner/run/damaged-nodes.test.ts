@@ -27,6 +27,13 @@ test('an anomaly after file damage is beyond the promise of the system', () => {
   });
 });
 
+test('the excuse counts the crashes', () => {
+  const verdict = { ...INVALID, anomalies: [{ type: 'crash' }] };
+  const facts = { ...record(true), verdict, trustsFiles: true } as unknown as RunFacts;
+  expect(beyondPromise(facts)?.detail?.['crashes']).toBe(1);
+  expect(excuse(record(true))?.detail?.['crashes']).toBe(0);
+});
+
 test('an anomaly stays invalid if nothing had been damaged yet', () => {
   expect(excuse(record(false))).toBeUndefined();
   expect(excuse(record(true, { violation: { timeNs: 4 } }))).toBeUndefined();

@@ -53,10 +53,11 @@ export function beyondPromise({
   if (verdict.valid !== false || first === undefined || !trustsFiles) return undefined;
   if (violation !== undefined && violation.timeNs < (first.startNs ?? 0)) return undefined;
   const { anomalies } = verdict;
+  const crashes = anomalies.filter(({ type }) => type === 'crash' || type === 'panic').length;
   const types = [...new Set(anomalies.map(({ type }) => type))];
   return {
     reason: 'beyond-promise',
     why: `After files of ${damagedNodes(faults).join(' and ')} were damaged, the run showed anomalies (${types.join(', ')}). The system does not promise to detect corruption, so they are beyond its promise; hermes check on the run's history.jsonl shows the evidence. The first: ${anomalies[0]?.why}`,
-    detail: { types },
+    detail: { types, crashes },
   };
 }

@@ -292,17 +292,17 @@ describe('after disconnect', () => {
     ],
     ['a reset', { log: ['read: connection reset by peer'] }, false],
     ["urllib3's reset", { log: ["('Connection aborted.', ConnectionResetError(104))"] }, false],
-    [
-      "Axios's timeout",
-      { log: ['AxiosError: timeout exceeded', "  code: 'ECONNABORTED',"] },
-      false,
-    ],
-    ["Node's abort", { log: ['Error: read ECONNABORTED', "  code: 'ECONNABORTED',"] }, 'unknown'],
+    ["the end of Node's error", { log: ["  code: 'ECONNABORTED',", '}'] }, 'unknown'],
     ['another error long after the abort', { output: [ABORT, ...later, 'boom'] }, false],
     ['a programming error', { output: [ABORT, ...traceback, 'KeyError: 1'] }, false],
     ['a segmentation fault', { code: null, signal: 'SIGSEGV', log: [ABORT, 'closing'] }, false],
   ])('an exit with %s', (_, exit, valid) => {
     expect(decideWith({ crashes: [{ ...CRASH, ...exit }] })).toBe(valid);
+  });
+
+  test('the verdict counts the crash, so that a hunt or a replay cannot pass', () => {
+    const run = { ...quiet, faults, crashes: [{ ...CRASH, log: [ABORT] }] };
+    expect(decideRunVerdict(VALID, run, strict)).toMatchObject({ detail: { crashes: 1 } });
   });
 
   test('a panic counts unless it names the abort', () => {
@@ -312,6 +312,17 @@ describe('after disconnect', () => {
     expect(decideWith({ panics: panics('bad index') })).toBe(false);
     const crashes = [{ ...CRASH, log: [ABORT] }];
     expect(decideWith({ panics: panics('bad index'), crashes })).toBe(false);
+    const uncaught = [{ ...CRASH, output: [...traceback, `OSError: ${ABORT}`] }];
+    expect(decideWith({ panics: panics('bad index'), crashes: uncaught })).toBe(false);
+  });
+
+  test('a panic may name the abort as its cause', () => {
+    const panics = [{ node: 'n2', line: 1, excerpt: ['panic: no peer', 'Caused by:', ABORT] }];
+    expect(decideWith({ panics })).toBe('unknown');
+    expect(decideWith({ panics, crashes: [CRASH] })).toBe('unknown');
+    const assertion = [{ node: 'n2', line: 1, excerpt: ['java.lang.AssertionError'] }];
+    const crashes = [{ ...CRASH, output: [`Caused by: ${ABORT}`, ...later] }];
+    expect(decideWith({ panics: assertion, crashes })).toBe('unknown');
   });
 
   test('the abort excuses no violation, no other crash, and nothing without the fault', () => {
@@ -333,6 +344,6 @@ test.each([
   ] as unknown as FaultRecord[];
   const run = { ...quiet, crashes: [CRASH], faults };
   expect(decideRunVerdict(checked, run, { allowMissingFaults: true, distortsWaits })).toMatchObject(
-    { valid, ...(valid === 'unknown' && { detail: { crashed: true } }) },
+    { valid, ...(valid === 'unknown' && { detail: { crashes: 1 } }) },
   );
 });

@@ -209,6 +209,6 @@ export function clockMoved({
   return {
     reason: 'beyond-promise',
     why: `A process crashed after its clock was moved. That distorts timed waits, which may trigger a watchdog, so check its log before you report a bug. ${anomalies[0]?.why}`,
-    detail: { crashed: true },
+    detail: { crashes: anomalies.length },
   };
 }

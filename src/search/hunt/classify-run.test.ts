@@ -49,9 +49,9 @@ test('an unknown verdict is suspect if the cluster did not recover, and otherwis
 
 test('a crash that a fault may explain is suspect, unlike an anomaly after file damage', () => {
   const unknown = (reason: string, detail = {}) => classify({ valid: 'unknown', reason, detail });
-  expect(unknown('aborted-socket')).toEqual(['suspect', 'suspect aborted-socket']);
-  expect(unknown('beyond-promise', { crashed: true })[0]).toBe('suspect');
-  expect(unknown('beyond-promise')).toBe('unknown verdict (beyond-promise)');
+  expect(unknown('aborted-socket', { crashes: 1 })).toEqual(['suspect', 'suspect aborted-socket']);
+  expect(unknown('beyond-promise', { crashes: 1 })[0]).toBe('suspect');
+  expect(unknown('beyond-promise', { crashes: 0 })).toBe('unknown verdict (beyond-promise)');
 });
 
 test('a run without responses is suspect, unless its client or its faults explain that', () => {
@@ -123,6 +123,7 @@ test('a round counts its faults and each of its failures once', () => {
     faults: { injected: 0, effective: 0 },
     exposures: 2,
   });
+  expect(withoutShared(run, [failed('aborted-socket', 'a', 'b')])).toMatchObject({ failures: [] });
 });
 
 test('a known signature covers only the anomalies to which earlier versions gave it', () => {

@@ -13,7 +13,7 @@ import { type FaultEffect, isMiss } from '../../runner/obligations/owed-faults.t
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { FaultResult, Results } from '../../runner/run/results.ts';
 import type { Coverage, Features, GroupStatus, RunClass } from './hunt-result.ts';
-import { explainNoProgress, listSuccesses } from '../trials/classify-trial.ts';
+import { explainNoProgress, hasExcusedCrash, listSuccesses } from '../trials/classify-trial.ts';
 import { toAnomaly } from '../../checkers/serial/check-serial.ts';
 import { formatEvidence } from '../../checkers/serial/difference-text.ts';
 import { NOT_ATOMIC } from '../../checkers/serial/serial-events.ts';
@@ -73,7 +73,6 @@ export const SUSPECT_REASONS: ReadonlySet<UnknownReason> = new Set([
   'not-served',
   'livelock',
   'no-response',
-  'aborted-socket',
 ]);
 
 /** No caveat about consistency excuses these anomalies. */
@@ -98,6 +97,7 @@ export function classifyRun(
   if (
     verdict.valid === 'unknown' &&
     verdict.reason !== NOT_ATOMIC &&
+    !hasExcusedCrash(verdict) &&
     !isSuspect(verdict, run, served)
   )
     return { class: 'wasted', cause: `unknown verdict (${verdict.reason})`, why: verdict.why };
@@ -150,8 +150,6 @@ function isSuspect(
   { plan, history }: FinishedRun,
   served: readonly string[],
 ): boolean {
-  // A crash that a fault may explain may also be a bug, so the hunt must not pass.
-  if (detail?.['crashed'] === true) return true;
   if (reason !== 'no-response') return SUSPECT_REASONS.has(reason);
   // The simulator and a test file have their own checks of liveness, and an action may fail by design.
   if (plan.sim !== undefined || plan.workload.isTest) return false;
@@ -188,7 +186,7 @@ export function withoutShared(
   if (run.class === 'wasted' || counted[0] === undefined) return run;
   // Only the first run reads the logs, so the others describe the same crash without its panic.
   const identify = ({ status, signature }: RunFailure): string =>
-    signature.startsWith('crash') ? 'crash' : `${status} ${signature}`;
+    /^(?:crash|aborted-socket)/.test(signature) ? 'crash' : `${status} ${signature}`;
   const seen = new Set(counted.flatMap(({ failures }) => failures.map(identify)));
   const { diskSteps: _, excusedExits: __, ...unshared } = run;
   return {

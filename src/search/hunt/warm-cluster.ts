@@ -17,6 +17,7 @@ import { runName } from '../../runner/fuzz-run.ts';
 import type { FuzzResult } from '../../runner/fuzz-types.ts';
 import { explainStartError } from '../../runner/run/start-hints.ts';
 import { nodeLogs } from '../../runner/run/run-logs.ts';
+import { hasExcusedCrash } from '../trials/classify-trial.ts';
 import { SUSPECT_REASONS } from './classify-run.ts';
 import { type DetectedFailover, detectFailover } from '../../runner/setup/detect-failover.ts';
 import type { OpenRun } from '../../runner/run/run-extension.ts';
@@ -132,7 +133,7 @@ export class WarmCluster {
       faults.some(({ kind, shape }) => KINDS[kind].outlastsRun?.(shape)) ||
       (!declaresDurability(plan.mode?.name, setup.context) && faults.some(killsNodes)) ||
       usesWholeStore(setup, plan);
-    if (hasLastingEffect || this.#hadExit) return false;
+    if (hasLastingEffect || this.#hadExit || hasExcusedCrash(verdict)) return false;
     if (verdict.valid === 'unknown') return !SUSPECT_REASONS.has(verdict.reason);
     // Without faults, an anomaly that cites operations is a race between clients, which affects only their keys.
     return (

@@ -3,7 +3,7 @@ import type { Verdict } from '../../checkers/verdict.ts';
 import type { TestSetup } from '../../runner/setup/test-setup.ts';
 import type { FuzzResult } from '../../runner/fuzz-types.ts';
 import type { Recipe } from '../diagnosis/recipe.ts';
-import type { TrialResult } from '../trials/classify-trial.ts';
+import { hasExcusedCrash, type TrialResult } from '../trials/classify-trial.ts';
 import { type RecordOptions, recordTrial } from '../trials/run-trial.ts';
 import { runBatch, Sample } from '../trials/run-batch.ts';
 import { createTrial } from '../diagnosis/run-recipe.ts';
@@ -16,7 +16,7 @@ export interface RepeatOptions extends RecordOptions {
 }
 
 export interface Repetition {
-  /** It is false after any invalid run, and true only if `tries` runs were conclusive and passed. */
+  /** It is false after any invalid run, and true only if `tries` runs were conclusive and passed, and no other crashed. */
   readonly valid: Verdict['valid'];
   /** The number of conclusive runs without the recipe's symptom. They may have had other anomalies. */
   readonly passes: number;
@@ -53,8 +53,20 @@ export async function repeatRecipe(
   // Ctrl-C during the start of a cluster must not discard the earlier runs.
   if (runs.length === 0) options.interrupt.throwIfAborted();
   const { passes, failures } = sample;
-  const valid = listInvalid(runs).length === 0 && (passes === tries || 'unknown');
-  return { valid, passes, hasSymptom: failures > 0, runs };
+  return {
+    valid: decideRepetition(runs, passes === tries),
+    passes,
+    hasSymptom: failures > 0,
+    runs,
+  };
+}
+
+export function decideRepetition(
+  runs: readonly FuzzResult[],
+  hasEnoughPasses: boolean,
+): Verdict['valid'] {
+  if (listInvalid(runs).length > 0) return false;
+  return (hasEnoughPasses && !runs.some(({ verdict }) => hasExcusedCrash(verdict))) || 'unknown';
 }
 
 export function listInvalid(runs: readonly FuzzResult[]): FuzzResult[] {

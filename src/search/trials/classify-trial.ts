@@ -1,5 +1,6 @@
 /** Decides how a finished trial counts. This is the only definition of *inconclusive*. */
 import { getSignature } from '../../checkers/signature.ts';
+import type { Verdict } from '../../checkers/verdict.ts';
 import type { History, HistoryEvent } from '../../history/event.ts';
 import { hasStepTriggers } from '../../nemesis/fault.ts';
 import type { FuzzResult } from '../../runner/fuzz-types.ts';
@@ -51,6 +52,11 @@ export function classifyTrial(expected: Expectation, run: FuzzResult): TrialResu
     (missedSteps && `${missedSteps.problem}.`) ||
     (ineffective !== undefined && `The fault ${ineffective.name} never took effect.`);
   return why === false ? { outcome: 'passed' } : { outcome: 'inconclusive', why };
+}
+
+/** A crash that a fault may explain may also be a bug, so no number of other runs makes up for it. */
+export function hasExcusedCrash(verdict: Verdict): boolean {
+  return verdict.valid === 'unknown' && Number(verdict.detail?.['crashes']) > 0;
 }
 
 /** Returns undefined unless the run is valid although almost no operation succeeded. */
