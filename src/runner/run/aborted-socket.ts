@@ -34,11 +34,14 @@ function reportsAbort({ type, why, detail }: Anomaly, crashes: readonly TimedExi
   if (type === 'panic') return [why, ...excerpt].some(isAbort);
   const exit = crashes.find(({ node }) => type === 'crash' && node === detail?.['node']);
   if (exit === undefined || getEffect('abort', exit) !== 'unknown') return false;
+  const output = exit.output ?? exit.log;
+  const hasPanic = detail?.['fatalLine'] !== null;
+  if (hasPanic) {
+    // A panic with another cause is a failure of its own, even if the log has the error elsewhere.
+    const causes = output.filter((line) => line.startsWith('Caused by: '));
+    return [why, ...excerpt, ...causes].some(isAbort);
+  }
   // An uncaught exception may name the error only as one of its causes.
-  const report = classifyExit(exit) === 'exception' ? (exit.output ?? exit.log) : [];
-  if (detail?.['fatalLine'] === null)
-    return isDeclared(exit, [ABORT]) || [why, ...report].some(isAbort);
-  // A panic with another cause is a failure of its own, even if the log has the error elsewhere.
-  const causes = (exit.output ?? exit.log).filter((line) => line.startsWith('Caused by: '));
-  return [why, ...excerpt, ...causes].some(isAbort);
+  const report = classifyExit(exit) === 'exception' ? output : [];
+  return isDeclared(exit, [ABORT]) || [why, ...report].some(isAbort);
 }

@@ -17,8 +17,8 @@ function record(bitten: boolean, rest: object = {}): RunRecord {
   return { faults, notRecovered: [], notServed: [], notes: [], ...rest } as unknown as RunRecord;
 }
 
-const excuse = (run: RunRecord) =>
-  beyondPromise({ ...run, verdict: INVALID, trustsFiles: true } as RunFacts);
+const excuse = (run: RunRecord, verdict: Verdict = INVALID) =>
+  beyondPromise({ ...run, verdict, trustsFiles: true } as RunFacts);
 
 test('an anomaly after file damage is beyond the promise of the system', () => {
   expect(excuse(record(true))).toMatchObject({
@@ -28,9 +28,8 @@ test('an anomaly after file damage is beyond the promise of the system', () => {
 });
 
 test('the excuse counts the crashes', () => {
-  const verdict = { ...INVALID, anomalies: [{ type: 'crash' }] };
-  const facts = { ...record(true), verdict, trustsFiles: true } as unknown as RunFacts;
-  expect(beyondPromise(facts)?.detail?.['crashes']).toBe(1);
+  const verdict = { ...INVALID, anomalies: [{ type: 'crash', why: 'A crash.', operations: [] }] };
+  expect(excuse(record(true), verdict)?.detail?.['crashes']).toBe(1);
   expect(excuse(record(true))?.detail?.['crashes']).toBe(0);
 });
 

@@ -3,6 +3,7 @@
  * system that promises to detect corruption is also required to keep its responses correct.
  */
 import type { NodeName } from '../../base/operation.ts';
+import { isCrash } from '../../checkers/signature.ts';
 import type { Doubt } from '../obligations/finding.ts';
 import type { FaultRecord } from './fault-record.ts';
 import type { RunFacts } from './run-facts.ts';
@@ -53,11 +54,10 @@ export function beyondPromise({
   if (verdict.valid !== false || first === undefined || !trustsFiles) return undefined;
   if (violation !== undefined && violation.timeNs < (first.startNs ?? 0)) return undefined;
   const { anomalies } = verdict;
-  const crashes = anomalies.filter(({ type }) => type === 'crash' || type === 'panic').length;
   const types = [...new Set(anomalies.map(({ type }) => type))];
   return {
     reason: 'beyond-promise',
     why: `After files of ${damagedNodes(faults).join(' and ')} were damaged, the run showed anomalies (${types.join(', ')}). The system does not promise to detect corruption, so they are beyond its promise; hermes check on the run's history.jsonl shows the evidence. The first: ${anomalies[0]?.why}`,
-    detail: { types, crashes },
+    detail: { types, crashes: anomalies.filter(isCrash).length },
   };
 }

@@ -1,7 +1,12 @@
 /** Decides how a finished run counts in a hunt, and lists its failures and features. */
 import { capitalize } from '../../base/format.ts';
 import { given } from '../../base/given.ts';
-import { getSignature, getSignatureAmong, matchesSignature } from '../../checkers/signature.ts';
+import {
+  getSignature,
+  getSignatureAmong,
+  isCrash,
+  matchesSignature,
+} from '../../checkers/signature.ts';
 import { findCoverage, findTrace, namesFault } from '../../checkers/steps/step-events.ts';
 import { describeCoverage, formatReplayedTrace } from '../../checkers/steps/trace-text.ts';
 import type { Anomaly, Unknown, UnknownReason, Verdict } from '../../checkers/verdict.ts';
@@ -74,9 +79,6 @@ export const SUSPECT_REASONS: ReadonlySet<UnknownReason> = new Set([
   'livelock',
   'no-response',
 ]);
-
-/** No caveat about consistency excuses these anomalies. */
-const CRASHES: ReadonlySet<string> = new Set(['crash', 'panic']);
 
 export interface RunContext {
   /** The knob values that the hunt chose for this round, as server arguments or protocol options. */
@@ -215,14 +217,15 @@ function listFailures(verdict: Verdict, plan: Plan, known: readonly string[]): R
   const anomalies =
     verdict.consistency === undefined
       ? verdict.anomalies.filter(({ type }) => type !== NOT_ATOMIC)
-      : verdict.anomalies.filter(({ type }, i) => i === 0 || CRASHES.has(type));
+      : verdict.anomalies.filter((each, i) => i === 0 || isCrash(each));
   const bySignature = Map.groupBy(anomalies, (each) => getSignatureAmong(known, each));
   return [...bySignature].map(([signature, [first]]): RunFailure => {
     const { type, why } = first as Anomaly;
     const trace = findTrace(first as Anomaly);
     const steps = trace && namesFault(trace) ? formatReplayedTrace(trace) : undefined;
     const caveat = findCaveat(plan, [{ type }]);
-    const isPromised = caveat === undefined || plan.expect !== undefined || CRASHES.has(type);
+    // No caveat about consistency excuses a crash.
+    const isPromised = caveat === undefined || plan.expect !== undefined || isCrash({ type });
     return {
       signature,
       why,
