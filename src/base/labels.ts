@@ -193,7 +193,7 @@ const HUNT = {
   'smallest run': 'The size of the smallest run that failed with this signature.',
   suite: "How many of a suite's assertions and commands the hunt reached.",
   suspect:
-    'The system stopped responding, did not recover, or had a crash that a fault may explain. The cause may be a bug.',
+    'The system stopped responding, did not recover, or had a crash that a fault may explain. It may be a bug or a slow machine.',
   time: 'How much of its time the hunt has used.',
   to: 'The size of the run after it was shrunk.',
   'to accept': 'How to keep a known failure from affecting the verdict.',

@@ -32,7 +32,7 @@ export const STATUSES: Readonly<Record<GroupStatus, StatusText>> = {
     label: '? suspect',
     tone: 'doubt',
     meaning:
-      'The system stopped responding, did not recover after its faults were healed, or had a crash that a fault may explain. This may be a bug, or only a slow machine or a side effect of the fault; check the logs in the report.',
+      'The system stopped responding, did not recover after its faults were healed, or had a crash that a fault may explain. The cause may be a bug, a slow machine or the fault itself; check the logs in the report.',
   },
   known: {
     label: '– known',

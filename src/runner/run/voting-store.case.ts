@@ -38,7 +38,7 @@ function store(name: string, value: string, writer: string): void {
   renameSync(join(STORE_DIR, `.${writer}`), join(STORE_DIR, name));
 }
 
-/** An election may follow any query, so a defect that depends on the reported leader needs one that never changes. */
+/** The leader may change between a query and the removal, so the store with that defect always reports the same node. */
 function reportLeader(): string | undefined {
   return has('removed-leader-aborts') ? 'n2' : load('leader');
 }

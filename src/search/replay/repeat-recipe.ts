@@ -16,7 +16,7 @@ export interface RepeatOptions extends RecordOptions {
 }
 
 export interface Repetition {
-  /** It is false after any invalid run, and true only if `tries` runs were conclusive and passed, and no other crashed. */
+  /** It is false after any invalid run. It is true only if `tries` runs passed and no run had an excused crash. */
   readonly valid: Verdict['valid'];
   /** The number of conclusive runs without the recipe's symptom. They may have had other anomalies. */
   readonly passes: number;

@@ -54,7 +54,7 @@ export function classifyTrial(expected: Expectation, run: FuzzResult): TrialResu
   return why === false ? { outcome: 'passed' } : { outcome: 'inconclusive', why };
 }
 
-/** A crash that a fault may explain may also be a bug, so no number of other runs makes up for it. */
+/** Returns whether the run is unknown because a fault may explain its crash. That may be a bug, so a hunt or replay must not pass. */
 export function hasExcusedCrash(verdict: Verdict): boolean {
   return verdict.valid === 'unknown' && Number(verdict.detail?.['crashes']) > 0;
 }
