@@ -7,7 +7,8 @@ import { join } from 'node:path';
 import { nodeId } from '../../base/node-name.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
-import { CLUSTER_FILE, replaceFile } from './identity.ts';
+import { replaceFile } from './file-log.ts';
+import { CLUSTER_FILE } from './identity.ts';
 
 const ORIGINS = ['bootstrap', 'empty', 'upgrade'] as const;
 

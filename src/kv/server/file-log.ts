@@ -8,7 +8,6 @@ import { type FileHandle, open, readFile, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { UserError } from '../../base/user-error.ts';
 import { makeDirectory } from '../../history/make-directory.ts';
 import {
   encodeGroup,
@@ -18,6 +17,7 @@ import {
   readLog,
 } from './log-file.ts';
 import { Pacer } from './pacer.ts';
+import { CorruptFileError } from './replacement.ts';
 import type { LogGroup, LogRecords, ReplicaLog } from './replica-log.ts';
 
 /** Files are synced by descriptor, because the file handles of Yarn Plug'n'Play have no `sync` method. */
@@ -35,7 +35,7 @@ export type OpenFile = (path: string, truncate: boolean) => Promise<LogFile>;
 
 /** The name of the log file in the data directory. */
 export const LOG = 'log';
-const NEW_LOG = 'log.new';
+const NEW_LOG = `${LOG}.new`;
 /** A large group is synced at this interval, because a sync of the old file may have to wait for its unsynced pages. */
 const SYNC_BYTES = 4 * 1024 * 1024;
 /** A compaction runs at full speed if nothing has been appended for this time. */
@@ -65,19 +65,19 @@ export class FileLog implements ReplicaLog {
   }
 
   /**
-   * Reads the log, truncates an incomplete last group and syncs the rest. Throws a `UserError` with the file and offset for
-   * any other corruption.
+   * Reads the log, truncates an incomplete last group and syncs the rest. For any other corruption, it changes no file and
+   * throws a `CorruptFileError` with the offset.
    */
   async read(): Promise<LogRecords> {
     const path = join(this.#dir, LOG);
+    const { content, bytes } = await readLogFile(this.#dir);
     await rm(join(this.#dir, NEW_LOG), { force: true });
-    const { content, bytes } = await readLogFile(path);
     const { records, last, validBytes } = content;
     this.#file ??= await this.#openFile(path, false);
     const cutBytes = bytes - validBytes;
     if (cutBytes > 0) await changeFile(path, 'r+', (file) => file.truncate(validBytes));
     // A process that was killed before its sync has left its last group only in the page cache.
-    else if (bytes > 0 && this.#syncsAtRecovery) await changeFile(path, 'r+');
+    else if (this.#syncsAtRecovery) await changeFile(path, 'r+');
     await syncDirectory(this.#dir);
     this.#end = validBytes;
     return { records, last, cutBytes };
@@ -175,18 +175,31 @@ async function writeGroup(
   return size;
 }
 
-async function readLogFile(path: string): Promise<{ content: LogContent; bytes: number }> {
-  const bytes = await readFile(path).catch((error: NodeJS.ErrnoException) => {
+/** Creates a missing log with an empty group, so that the first group of a file is never an appended one. */
+async function readLogFile(dir: string): Promise<{ content: LogContent; bytes: number }> {
+  const path = join(dir, LOG);
+  let bytes: Buffer = await readFile(path).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return Buffer.alloc(0);
     throw error;
   });
+  if (bytes.length === 0) {
+    bytes = encodeGroup([], 0);
+    await replaceFile(dir, LOG, bytes);
+  }
   const content = readLog(bytes);
   if (content.damage !== undefined)
-    throw new UserError(
+    throw new CorruptFileError(
       `${path} is corrupt at offset ${content.damage.offset}: ${content.damage.what}`,
-      'The replica cannot recover safely from this log. Move the data directory away to start it as a new incarnation.',
     );
   return { content, bytes: bytes.length };
+}
+
+/** Replaces a file atomically: write, fsync, rename, and fsync the directory. */
+export async function replaceFile(dir: string, name: string, data: string | Buffer): Promise<void> {
+  const tempPath = join(dir, `${name}.new`);
+  await changeFile(tempPath, 'w', (file) => file.writeFile(data));
+  await rename(tempPath, join(dir, name));
+  await syncDirectory(dir);
 }
 
 /** Opens a file, applies a change and syncs it. */
@@ -205,7 +218,7 @@ export async function changeFile(
 }
 
 /** Syncs a directory, which makes the names of new files durable. */
-export function syncDirectory(dir: string): Promise<void> {
+function syncDirectory(dir: string): Promise<void> {
   return changeFile(dir, 'r');
 }
 
@@ -220,7 +233,7 @@ export async function createDurableDirectory(dir: string): Promise<void> {
 
 /** Opens a log file on the real file system. */
 export async function openLogFile(path: string, truncate: boolean): Promise<LogFile> {
-  const handle = await openForWriting(path, truncate);
+  const handle = await open(path, truncate ? 'w' : 'r+', 0o600);
   return {
     async write(bytes, at) {
       for (let done = 0; done < bytes.length;) {
@@ -231,12 +244,4 @@ export async function openLogFile(path: string, truncate: boolean): Promise<LogF
     sync: () => datasync(handle.fd),
     close: () => handle.close(),
   };
-}
-
-async function openForWriting(path: string, truncate: boolean): Promise<FileHandle> {
-  if (truncate) return open(path, 'w', 0o600);
-  return open(path, 'r+').catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return open(path, 'w+', 0o600);
-    throw error;
-  });
 }

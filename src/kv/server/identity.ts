@@ -14,7 +14,8 @@ import { join } from 'node:path';
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeId } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
-import { LOG, changeFile, createDurableDirectory, syncDirectory } from './file-log.ts';
+import { LOG, createDurableDirectory, replaceFile } from './file-log.ts';
+import { CorruptFileError } from './replacement.ts';
 
 const FILE = 'incarnation';
 const LOCK = 'lock';
@@ -92,14 +93,6 @@ export async function storeIncarnation(
   return incarnation;
 }
 
-/** Replaces a file atomically: write, fsync, rename, and fsync the directory. */
-export async function replaceFile(dir: string, name: string, text: string): Promise<void> {
-  const tempPath = join(dir, `${name}.new`);
-  await changeFile(tempPath, 'w', (file) => file.writeFile(text));
-  await rename(tempPath, join(dir, name));
-  await syncDirectory(dir);
-}
-
 /**
  * Undoes a first boot that failed before sending any message, for example because a port was in use, so that the same
  * command can be retried.
@@ -124,10 +117,7 @@ async function readIncarnation(dir: string, owner: Owner): Promise<number | unde
     format = LEGACY_DEFAULTS.format,
   ] = /^(\d{1,15}) (n\d+) ([!-~]+)(?: ([a-z][a-z0-9-]*)\/(\d{1,9}))?\n$/.exec(text) ?? [];
   if (number === undefined)
-    throw new UserError(
-      `${path} does not contain a valid incarnation`,
-      'Move the data directory away to start the replica as a new incarnation.',
-    );
+    throw new CorruptFileError(`${path} does not contain a valid incarnation`);
   if (name !== nodeName(owner.id))
     throw new UserError(
       `${dir} is the data directory of ${name}, not of ${nodeName(owner.id)}`,

@@ -1,6 +1,7 @@
 /**
- * The on-disk log format: one frame per group of records, with separate checksums for the header and the records. An
- * incomplete last frame is the normal result of a crash and is truncated. Any other corruption is an error.
+ * The on-disk log format: one frame per group of records, with separate checksums for the header and the records. A
+ * crash can tear the last frame, which is then too short or has a sector of zeros, and is truncated. It cannot tear the
+ * first frame, which is synced before the file gets its name. Any other corruption is an error.
  *
  * A frame is `u32 magic | u32 bytes of records | u32 crc of records | u32 count | u64 last position | u32 crc of the
  * header`, followed by the length-prefixed records.
@@ -12,6 +13,9 @@ import type { LogGroup } from './replica-log.ts';
 
 const MAGIC = 0x31_67_6c_48;
 const GROUP_HEADER_BYTES = 28;
+/** The smallest unit that a disk writes atomically. */
+const SECTOR_BYTES = 512;
+const CRC32_POLYNOMIAL = 0xed_b8_83_20;
 /** Encoding a slice takes less than a millisecond, for which requests must wait. */
 const SLICE_BYTES = 128 * 1024;
 
@@ -84,7 +88,7 @@ export interface LogContent {
   readonly last: number;
   /** The length of the valid prefix. Any remainder is an incomplete frame that must be truncated. */
   readonly validBytes: number;
-  /** The offset and description of any corruption before the last frame. */
+  /** The offset and description of any corruption that a crash cannot explain. */
   readonly damage?: { readonly offset: number; readonly what: string };
 }
 
@@ -102,20 +106,24 @@ export function readLog(bytes: Buffer): LogContent {
   while (offset < bytes.length) {
     const header = readHeader(bytes, offset);
     if (header === undefined) {
-      if (hasLaterHeader(bytes, offset + 1)) return corruptLog('a group header is corrupt');
+      if (!isTornHeader(bytes, offset)) return corruptLog('a group header is corrupt');
       break;
     }
     const start = offset + GROUP_HEADER_BYTES;
     const end = start + header.bytes;
     if (end > bytes.length) break;
-    if (crc32(bytes.subarray(start, end)) !== header.crc) {
-      if (end < bytes.length)
-        return corruptLog('the records of a group do not match their checksum');
+    const syndrome = crc32(bytes.subarray(start, end)) ^ header.crc;
+    if (syndrome !== 0) {
+      // Records may contain zeros of their own, which must not hide a flipped bit.
+      const isTorn =
+        end === bytes.length &&
+        hasZeroSector(bytes, offset, end) &&
+        !isSingleBitError(syndrome, header.bytes);
+      if (!isTorn) return corruptLog('the records of a group do not match their checksum');
       break;
     }
     const group = readRecords(bytes, start, end, header.count);
-    // An empty group of records does not advance the position, because it was written only to trigger an injected disk
-    // fault.
+    // An empty group does not advance the position. It starts a new log, or triggers an injected disk fault.
     const isInOrder = header.last > last || (header.last === last && header.count === 0);
     if (group === undefined || !isInOrder)
       return corruptLog('a group is inconsistent with its header');
@@ -123,6 +131,7 @@ export function readLog(bytes: Buffer): LogContent {
     last = header.last;
     offset = end;
   }
+  if (offset === 0 && bytes.length > 0) return corruptLog('the first group is incomplete');
   return { records, last, validBytes: offset };
 }
 
@@ -142,6 +151,29 @@ function readHeader(bytes: Buffer, at: number): Header | undefined {
     count: bytes.readUInt32LE(at + 12),
     last: Number(bytes.readBigUInt64LE(at + 16)),
   };
+}
+
+function isTornHeader(bytes: Buffer, at: number): boolean {
+  const end = at + GROUP_HEADER_BYTES;
+  return end > bytes.length || (hasZeroSector(bytes, at, end) && !hasLaterHeader(bytes, at + 1));
+}
+
+/** Reports whether a sector that overlaps the range is zero from `start` on, as one is that was never written. */
+function hasZeroSector(bytes: Buffer, start: number, end: number): boolean {
+  for (let at = start - (start % SECTOR_BYTES); at < end; at += SECTOR_BYTES)
+    if (bytes.subarray(Math.max(at, start), at + SECTOR_BYTES).every((byte) => byte === 0))
+      return true;
+  return false;
+}
+
+/** A CRC is linear, so a flipped bit changes it by a `syndrome` that depends only on the bit's distance from the end. */
+function isSingleBitError(syndrome: number, length: number): boolean {
+  let candidate = 1;
+  for (let bit = 0; bit < 8 * length; bit++) {
+    candidate = (candidate >>> 1) ^ (candidate & 1 ? CRC32_POLYNOMIAL : 0);
+    if (candidate === syndrome) return true;
+  }
+  return false;
 }
 
 /** Reports whether a valid header follows `from`, in which case the corruption is not just an incomplete last frame. */

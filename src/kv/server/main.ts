@@ -17,6 +17,7 @@ import {
   nextIncarnation,
 } from './identity.ts';
 import { type Log, openLog } from './log.ts';
+import { CorruptFileError, explainReplacement } from './replacement.ts';
 import { ReplicaHost } from './replica-host.ts';
 import { parseReplicaArgs, type ReplicaOptions } from './replica-options.ts';
 
@@ -49,7 +50,9 @@ export async function runReplica(argv: readonly string[]): Promise<ReplicaExit> 
   try {
     return await serve(options, secret, stdin?.end);
   } catch (error) {
-    throw diskError(parsed.dataDir, error as Error);
+    if (!(error instanceof CorruptFileError)) throw diskError(parsed.dataDir, error as Error);
+    const { protocol, id, peers } = options;
+    throw new UserError(error.message, explainReplacement(protocol, id, peers.size > 0));
   } finally {
     process.stdin.destroy();
     await unlock();

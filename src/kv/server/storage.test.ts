@@ -1,7 +1,9 @@
-import { appendFile, mkdtemp, readFile, rm, truncate, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { cases } from '../../base/cases.case.ts';
+import { random } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
 import { type LargeRecord, encodeGroup, readLog } from './log-file.ts';
 import { type LogFile, type OpenFile, changeFile, openLogFile } from './file-log.ts';
@@ -65,39 +67,66 @@ describe('the log', () => {
     expect(await read()).toMatchObject({ records: ['first', 'second', 'after'], last: 3 });
   });
 
-  test('loses its last group when arbitrary parts of it were not written', async () => {
-    await write(['first'], ['x'.repeat(5000)]);
-    const bytes = await readFile(log());
-    bytes.fill(0, bytes.length - 4096);
-    await writeFile(log(), bytes);
-    expect(await read()).toMatchObject({ records: ['first'] });
-    await write(['next'], ['y']);
-    const header = await readFile(log());
-    header.fill(0, header.length - 30, header.length - 20);
-    await writeFile(log(), header);
-    expect(await read()).toMatchObject({ records: ['first', 'next'] });
+  test('loses only its last group when any set of its sectors was not written', async () => {
+    // The second header spans two sectors.
+    await write(['f'.repeat(440)], ['x'.repeat(1500)]);
+    const whole = await readFile(log());
+    const start = whole.length - (28 + 1502);
+    for (let sectors = 1; sectors < 16; sectors++) {
+      const torn = Buffer.from(whole);
+      for (let at = start; at < torn.length; at++) if (sectors & (1 << (at >> 9))) torn[at] = 0;
+      await writeFile(log(), torn);
+      expect(await read()).toMatchObject({ records: ['f'.repeat(440)], last: 1 });
+    }
   });
 
-  test('reports the file and offset of corruption at any byte before its last group', async () => {
-    await write(['first'], ['second'], ['last']);
+  test('loses only its first records when they are torn', async () => {
+    await write(['first']);
+    await truncate(log(), (await readFile(log())).length - 1);
+    expect(await read()).toMatchObject({ records: [], last: 0 });
+  });
+
+  test('reports the file and offset of corruption at any byte, and changes no file', async () => {
+    await write(['first'], ['last']);
     const whole = await readFile(log());
-    const second = 28 + 6;
-    const third = second + 28 + 7;
-    for (let at = 0; at < third; at++) {
+    await writeFile(join(dir, 'log.new'), 'a checkpoint');
+    for (let at = 0; at < whole.length; at++) {
       const damaged = Buffer.from(whole);
-      damaged[at] = (damaged[at] as number) ^ 0x10;
+      damaged[at] = (damaged[at] as number) ^ 0xff;
       await writeFile(log(), damaged);
-      const offset = at < second ? 0 : second;
-      await expect(read()).rejects.toThrow(`${log()} is corrupt at offset ${offset}`);
+      const offset = [0, 28, 28 + 34].findLast((start) => start <= at);
+      await expect(read()).rejects.toThrow(`${log()} is corrupt at offset ${offset}:`);
+      expect(await readFile(log())).toEqual(damaged);
     }
     await expect(read()).rejects.toBeInstanceOf(UserError);
+    expect(await readFile(join(dir, 'log.new'), 'utf8')).toBe('a checkpoint');
   });
 
-  test('treats a file of random bytes as a torn first group', async () => {
-    await appendFile(log(), 'not a log');
-    expect(await read()).toEqual({ records: [], last: 0, cutBytes: 9 });
-    await truncate(log(), 0);
-    expect(await read()).toMatchObject({ records: [] });
+  test('detects every flipped bit, also in a log that is only a checkpoint', () => {
+    const missed: string[] = [];
+    for (let seed = 0; seed < cases(12); seed++) {
+      const rng = random(`flip ${seed}`);
+      // A record of zeros resembles a sector that was never written.
+      const drawRecord = (): Buffer => Buffer.alloc(rng.pick([0, 5, 440, 1100]), rng.below(2));
+      const groups = Array.from({ length: 1 + (seed % 3) }, (_, i) =>
+        encodeGroup([drawRecord()], 7 + i),
+      );
+      const bytes = Buffer.concat(groups);
+      expect(readLog(bytes).records).toHaveLength(groups.length);
+      for (let bit = 0; bit < 8 * bytes.length; bit++) {
+        bytes[bit >> 3]! ^= 1 << (bit & 7);
+        if (readLog(bytes).damage === undefined) missed.push(`seed ${seed}, bit ${bit}`);
+        bytes[bit >> 3]! ^= 1 << (bit & 7);
+      }
+    }
+    expect(missed).toEqual([]);
+  });
+
+  test('does not take a truncated or zeroed checkpoint for a torn write', () => {
+    const whole = encodeGroup([Buffer.from('checkpoint')], 7);
+    for (let length = 1; length < whole.length; length++)
+      expect(readLog(whole.subarray(0, length)).damage).toBeDefined();
+    expect(readLog(whole.fill(0)).damage).toBeDefined();
   });
 });
 
