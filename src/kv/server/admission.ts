@@ -27,6 +27,7 @@ import {
 } from './initial-members.ts';
 import type { InputGate } from './input-gate.ts';
 import { type Conflict, findConflict, type Introduction } from './introduction.ts';
+import { explainReplacement } from './replacement.ts';
 
 export interface AdmissionHost {
   readonly gate: Pick<InputGate<never>, 'isClosed' | 'close' | 'open'>;
@@ -212,17 +213,10 @@ function createDirectory({ inc }: NodeRef, hasData: boolean): Directory {
 }
 
 function createDuplicateError({ dataDir, protocol, self }: HostOptions, reason: string): UserError {
-  const name = nodeName(self.id);
-  const replacement =
-    protocol.survives.data === 'memory'
-      ? `To replace the other ${name}, start this one in an empty directory without --bootstrap.`
-      : `${name} can vote only with its original directory.`;
-  const addition =
-    protocol.members === undefined
-      ? ''
-      : ' A new replica needs a new --id, an empty directory and no --bootstrap.';
+  const replacement = explainReplacement(protocol, self.id, true);
+  const addition = protocol.members === undefined ? '' : ' An additional replica needs a new --id.';
   return new UserError(
     `${reason}, so ${dataDir} was bootstrapped although the cluster existed, or two replicas have the same --id`,
-    `${replacement}${addition} A new cluster needs a new --cluster name.`,
+    `Use its original directory if that still exists. ${replacement}${addition} A new cluster needs a new --cluster name.`,
   );
 }

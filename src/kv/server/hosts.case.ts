@@ -21,7 +21,7 @@ export interface TestHosts extends AsyncDisposable {
 export async function startHosts(
   protocol: Protocol,
   options: readonly Config['options'][],
-  overrides: Partial<Pick<HostOptions, 'mode' | 'timeScale'>> = {},
+  overrides: Partial<Pick<HostOptions, 'mode' | 'timeScale' | 'records'>> = {},
 ): Promise<TestHosts> {
   const dir = mkdtempSync(join(tmpdir(), 'hermes-hosts-'));
   const addresses = (await freePorts(HOST, options.length)).map((port) => ({ host: HOST, port }));

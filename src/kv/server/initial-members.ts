@@ -80,7 +80,8 @@ export function assumeInitialMembers(flags: MemberFlags, evidence: MemberEvidenc
   if (evidence.current !== undefined) return { members: undefined, isCertain: false };
   const members = listFlaggedMembers(flags);
   const isAlone = members.every((id) => id === flags.self.id);
-  if (isAlone && evidence.hasPeers === true) throw createNotAloneError(flags, 'its data shows');
+  if (isAlone && evidence.hasPeers === true)
+    throw createNotAloneError(flags, 'its data shows', false);
   const isAsserted = flags.acceptors !== undefined;
   // Only nodes with higher ids dial, so the others could not object. A replica that is alone is hardly ever one of them.
   if (isAlone && !isAsserted && flags.self.id > 0)
@@ -88,11 +89,19 @@ export function assumeInitialMembers(flags: MemberFlags, evidence: MemberEvidenc
   return { members, isCertain: isAlone && isAsserted };
 }
 
-/** @param witness The start of a clause, such as `its data shows`. */
-export function createNotAloneError({ self, dataDir }: MemberFlags, witness: string): UserError {
+/**
+ * @param witness The start of a clause, such as `its data shows`.
+ * @param mayBeWrong Whether `--acceptors` can overrule the witness.
+ */
+export function createNotAloneError(
+  { self, dataDir }: MemberFlags,
+  witness: string,
+  mayBeWrong = true,
+): UserError {
+  const alternative = `If it has always been alone, pass --acceptors ${self.id + 1}.`;
   return new UserError(
     `${nodeName(self.id)} was started as the only member, but ${witness} that ${dataDir} belongs to a cluster of several replicas`,
-    `Pass the --peers of its first start. If it has always been alone, pass --acceptors ${self.id + 1}.`,
+    `Pass the --peers and --acceptors of its first start.${mayBeWrong ? ` ${alternative}` : ''}`,
   );
 }
 

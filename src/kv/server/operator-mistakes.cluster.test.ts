@@ -1,11 +1,12 @@
 /** Starts real replicas with the wrong flags or directories, and abandons their commands. */
-import { readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { selectVariants } from '../../base/cases.case.ts';
 import { freePorts } from '../../cluster/ports.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../protocols/protocols.ts';
+import { encodeGroup, readLog } from './log-file.ts';
 import {
   Connection,
   eventually,
@@ -71,7 +72,10 @@ describe.each(selectVariants(PROTOCOLS, (name) => name === 'raft'))('%s', (proto
     else expect(await expectRefusal(n3, '--acceptors', '2,3,4')).toMatch('omits n1 and adds n4');
 
     makeOld(n3);
-    await expectRefusal(n3, '--peers', '');
+    // The assertion that it has always been alone is advised only if the log does not disprove it.
+    const advice = /--acceptors 3\b/;
+    if (protocol === 'raft') expect(await expectRefusal(n3, '--peers', '')).not.toMatch(advice);
+    else await expectRefusal(n3, '--peers', '');
     await expectReply(n1, 'SET k 2', 'OK');
     await n3.restart();
     await expectReply(n3, 'GET k', '2');
@@ -213,6 +217,52 @@ test('an old directory of another node than n1 is alone only if --acceptors says
   await n3.restart(['--peers', '', '--acceptors', '3']);
   await expectReply(n3, 'SET k 1', 'OK');
 });
+
+test('opens the old directory of a lone Raft replica that lacks its vote for itself', async () => {
+  await using cluster = await start('raft', 1);
+  const n1 = cluster.nodes[0]!;
+  await expectReply(n1, 'SET k 1', 'OK');
+  await stop(n1);
+  makeOld(n1);
+  const path = join(n1.data, 'log');
+  const { records, last } = readLog(readFileSync(path));
+  writeFileSync(path, encodeGroup(records.toSpliced(1, 1), last));
+  await n1.restart();
+  await expectReply(n1, 'GET k', '1');
+});
+
+test.each(selectVariants(['raft', 'hermes', 'paxos', 'zab', 'craq']))(
+  'a damaged replica of %s keeps its log, and can be replaced as it says',
+  async (protocol) => {
+    await using cluster = await start(protocol);
+    const [n1, n2, n3] = cluster.nodes as Three;
+    await expectReply(n1, 'SET k 1', 'OK');
+    await stop(n3);
+    const path = join(n3.data, 'log');
+    const damaged = readFileSync(path);
+    damaged[damaged.length - 1]! ^= 1;
+    writeFileSync(path, damaged);
+    const error = await expectRefusal(n3);
+    expect(readFileSync(path)).toEqual(damaged);
+    let replacement = n3;
+    if (loadProtocol(protocol)?.members?.mend === undefined) {
+      expect(error).toMatch(/is corrupt.*\n.*HERMES REMOVE n3.*higher --id.*HERMES JOIN/);
+      await eventually(async () =>
+        (await Promise.all([n1, n2].map((node) => send(node, 'HERMES REMOVE n3')))).includes('OK'),
+      );
+      replacement = await cluster.add();
+      expect(await send(replacement, 'HERMES JOIN')).toBe('OK');
+    } else {
+      expect(error).toMatch(/is corrupt.*\n.*an empty directory.*--acceptors.*HERMES MEND/);
+      await n3.restart(['--data', `${n3.data}.empty`, '--acceptors', '1,2,3']);
+      await waitUntilServing(n3);
+      expect(await send(n3, 'HERMES MEND')).toBe('OK');
+    }
+    await stop(n1);
+    await expectReply(replacement, 'SET other 1', 'OK');
+    await expectReply(replacement, 'GET k', '1');
+  },
+);
 
 test('a forgotten replica of an earlier cluster does not stop its successor', async () => {
   await using cluster = await start('raft');

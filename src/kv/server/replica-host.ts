@@ -343,7 +343,7 @@ export class ReplicaHost implements Replica {
 
   /** Stores this node's identity once its first record is durable (see `identity.ts`). */
   async #endFirstBoot(): Promise<void> {
-    await this.#storage.reload();
+    await this.#storage.drain();
     if (this.#diskError !== undefined) throw this.#diskError;
     await storeIncarnation(this.#options.dataDir, this.#owner, FIRST_INCARNATION);
   }

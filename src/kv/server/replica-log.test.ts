@@ -3,6 +3,9 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
+import { raft } from '../protocols/raft/raft.ts';
+import { startHosts } from './hosts.case.ts';
+import { eventually, pause } from './replicas.case.ts';
 import { FileLog } from './file-log.ts';
 import { memoryLog, type ReplicaLog } from './replica-log.ts';
 import { Storage } from './storage.ts';
@@ -68,4 +71,23 @@ describe.each(Object.entries(FACTORIES))('a log in %s', (_, make) => {
     expect((await storage.reload()).map(String)).toEqual(['both', 'three']);
     await storage.close();
   });
+});
+
+test('a first start appends nothing during a read, which would let the next group overwrite it', async () => {
+  const log = memoryLog();
+  let isReading = false;
+  let overlaps = 0;
+  const records: ReplicaLog = {
+    ...log,
+    async read() {
+      isReading = true;
+      await pause(100);
+      isReading = false;
+      return log.read();
+    },
+    append: (group) => ((overlaps += Number(isReading)), log.append(group)),
+  };
+  await using cluster = await startHosts(raft, [{}], { timeScale: 0.5, records });
+  await eventually(async () => cluster.hosts[0]?.state() === 'serving');
+  expect(overlaps).toBe(0);
 });

@@ -123,19 +123,22 @@ export class Storage {
     await this.#startWriting();
   }
 
-  /** Writes all pending records and then reads the log again, for a new incarnation. */
-  async reload(): Promise<readonly Uint8Array[]> {
+  /** Resolves when the pending records and checkpoints have been written, or have failed. */
+  async drain(): Promise<void> {
     this.flush();
     await this.#busy;
     await this.#compaction;
+  }
+
+  /** Reads the log again, for a new incarnation. Nothing may be appended meanwhile, because a read resets the log's end. */
+  async reload(): Promise<readonly Uint8Array[]> {
+    await this.drain();
     return (await this.#log.read()).records;
   }
 
   /** Syncs the pending records and closes the log. */
   async close(): Promise<void> {
-    this.flush();
-    await this.#busy;
-    await this.#compaction;
+    await this.drain();
     await this.#log.close();
   }
 

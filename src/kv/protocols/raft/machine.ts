@@ -39,7 +39,7 @@ export const raftMachine = logMachine<RaftState, RaftMessage, RaftRecord>({
   },
   begin(s) {
     recomputeMembers(s);
-    s.term = Math.max(s.term, termAt(s, lastIndex(s)) ?? 0);
+    recoverTerm(s);
     resetElectionTimer(s);
   },
 
@@ -88,3 +88,11 @@ export const raftMachine = logMachine<RaftState, RaftMessage, RaftRecord>({
   isMajority: isMajorityForEntry,
   leaseUntilUs: ({ config, leaseUntilUs }) => (config.mode === 'lease' ? leaseUntilUs : 0),
 });
+
+/** At its first start, a lone replica of an earlier release could overwrite the record of its vote for itself. */
+function recoverTerm(s: RaftState): void {
+  const term = termAt(s, lastIndex(s)) ?? 0;
+  if (term <= s.term) return;
+  s.term = term;
+  if (!s.config.bugs.has('vote-in-memory')) s.vote = s.config.self;
+}
