@@ -40,8 +40,9 @@ export default class BenchCommand extends HermesCommand {
   async run(): Promise<object> {
     const { flags } = await this.parse(BenchCommand);
     if (flags.compare !== undefined) return this.#compare(flags.compare);
-    const { expectWritable, writeAtomically } = await import('../src/history/write-atomically.ts');
-    await expectWritable(flags.page);
+    const { checkOutput } = await import('../src/history/check-output.ts');
+    const { writeAtomically } = await import('../src/history/write-atomically.ts');
+    checkOutput(flags.page, 'html', [flags['request-file']]);
     const { runBenchSession } = await import('../src/cli/bench/bench-session.ts');
     const { benchText } = await import('../src/report/bench/bench-text.ts');
     const { benchPage } = await import('../src/report/bench/bench-page.ts');

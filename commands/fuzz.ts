@@ -62,7 +62,7 @@ export default class FuzzCommand extends HermesCommand {
       return (await import('../src/cli/fuzz/fuzz-session.ts')).printPlans(readOptions());
     const { reportVerdict } = await import('../src/cli/report-verdict.ts');
     const { runVariants } = await import('../src/cli/fuzz/run-variants.ts');
-    const { document, page } = await reportVerdict(this, flags, async () =>
+    const { document, page } = await reportVerdict(this, { ...flags, ...args }, async () =>
       runVariants(readOptions()),
     );
     if (flags.open && page !== undefined) await this.browse(page);

@@ -41,7 +41,7 @@ export default class HuntCommand extends HermesCommand {
     const { formatHunt } = await import('../src/report/hunt/hunt-text.ts');
     const { toHuntSuite } = await import('../src/report/hunt/hunt-junit.ts');
     const { reportVerdict } = await import('../src/cli/report-verdict.ts');
-    const { result } = await reportVerdict(this, flags, async () => {
+    const { result } = await reportVerdict(this, { ...flags, ...args }, async () => {
       const options = await toHuntOptions(
         { ...flags, test: args.test },
         {

@@ -29,7 +29,7 @@ export default class MergeCommand extends HermesCommand {
     const { args, flags } = await this.parse(MergeCommand);
     const { readShards } = await import('../src/cli/merge/read-shards.ts');
     const { reportVerdict } = await import('../src/cli/report-verdict.ts');
-    const { document } = await reportVerdict(this, flags, async () => {
+    const { document } = await reportVerdict(this, { ...flags, ...args }, async () => {
       const shards = await readShards(args.file);
       return shards.hunts.length > 0 ? this.#mergeHunts(shards) : this.#mergeBatches(shards);
     });

@@ -19,8 +19,9 @@ export default class PageCommand extends HermesCommand {
   async run(): Promise<object> {
     const { args, flags } = await this.parse(PageCommand);
     const { pageText } = await import('../src/kv/scene/page-text.ts');
-    const { expectWritable, writeAtomically } = await import('../src/history/write-atomically.ts');
-    await expectWritable(args.file);
+    const { checkOutput } = await import('../src/history/check-output.ts');
+    const { writeAtomically } = await import('../src/history/write-atomically.ts');
+    checkOutput(args.file, 'playground');
     const text = await pageText();
     await writeAtomically(args.file, [text]);
     this.log(args.file);

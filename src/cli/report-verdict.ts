@@ -1,11 +1,13 @@
 /** Derives a command's exit code and its JUnit file from one verdict, so that they cannot disagree. */
-import { lstatSync, rmSync } from 'node:fs';
+import { rmSync } from 'node:fs';
 import { BestEffort } from '../runner/run/best-effort.ts';
-import { expectWritable, writeAtomically } from '../history/write-atomically.ts';
+import { checkOutput } from '../history/check-output.ts';
+import { findRegularFile, writeAtomically } from '../history/write-atomically.ts';
 import { junitXml, skipErrors, type TestSuite } from '../report/junit.ts';
 import { toExitStatus } from './exit-status.ts';
 import type { HermesCommand } from './hermes-command.ts';
 
+/** The flags and arguments of a command. Those that are not listed here may name its inputs. */
 interface VerdictFlags {
   readonly junit?: string | undefined;
   readonly 'unknown-ok'?: boolean | undefined;
@@ -14,12 +16,13 @@ interface VerdictFlags {
 /** Runs `work`, and reports the verdict of its suite. An error or a signal is recorded as a JUnit error, and rethrown. */
 export async function reportVerdict<T extends { readonly suite: TestSuite }>(
   command: Pick<HermesCommand, 'id' | 'exitWith' | 'note'>,
-  { junit, 'unknown-ok': unknownOk }: VerdictFlags,
+  { junit, 'unknown-ok': unknownOk, ...inputs }: VerdictFlags,
   work: () => Promise<T>,
 ): Promise<T> {
-  await expectWritable(junit);
+  checkOutput(junit, 'junit', Object.values(inputs).flat());
   // If this process is killed, CI must not read the file of an earlier command.
-  if (junit !== undefined && lstatSync(junit, { throwIfNoEntry: false })?.isFile()) rmSync(junit);
+  const previous = junit && findRegularFile(junit);
+  if (previous) rmSync(previous, { force: true });
   const write = async (suite: TestSuite): Promise<void> => {
     if (junit === undefined) return;
     const attempts = new BestEffort();

@@ -146,6 +146,8 @@ export async function updateLatestLink(
   name = 'latest',
 ): Promise<void> {
   const link = join(directory, name);
+  // Anything but a link to a run belongs to the user. The newest run is then found by its directory name.
+  if ((await lstat(link).catch(() => undefined)) && !(await isLinkToRun(link))) return;
   // The temporary name is random, because concurrent runs can share a process ID, within one process or in different
   // containers.
   const temporary = join(directory, `.${name}-${crypto.randomUUID()}`);
@@ -156,9 +158,12 @@ export async function updateLatestLink(
     // On file systems without symbolic links, the `latest` link is omitted, and the newest run is found by its
     // directory name.
     await rm(temporary, { force: true });
-    if (!['EPERM', 'ENOTSUP', 'EISDIR'].includes(String((error as NodeJS.ErrnoException).code)))
-      throw error;
+    if (!['EPERM', 'ENOTSUP'].includes(String((error as NodeJS.ErrnoException).code))) throw error;
   }
+}
+
+export async function isLinkToRun(path: string): Promise<boolean> {
+  return /^\d{8}T\d{6}/.test(basename(await readlink(path).catch(() => '')));
 }
 
 /**

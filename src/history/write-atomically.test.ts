@@ -1,37 +1,49 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
+import {
+  closeSync,
+  existsSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { checkOutput } from './check-output.ts';
 import { testDirectory } from './directory.case.ts';
 import { makeDirectory } from './make-directory.ts';
 import { checkStoreWritable } from './store.ts';
-import { expectWritable, writeAtomically } from './write-atomically.ts';
+import { writeAtomically } from './write-atomically.ts';
 
 const dir = testDirectory();
 
-test('checking that a path is writable leaves no files behind', async () => {
-  await expectWritable(join(dir, 'x.xml'));
-  expect(readdirSync(dir)).toEqual([]);
-  await writeAtomically(join(dir, 'x.xml'), ['old']);
-  await expectWritable(join(dir, 'x.xml'));
-  expect(readFileSync(join(dir, 'x.xml'), 'utf8')).toBe('old');
-  expect(readdirSync(dir)).toEqual(['x.xml']);
+test('a write follows symbolic links, even to a missing file', async () => {
+  symlinkSync('x.xml', join(dir, 'link'));
+  for (const text of ['old', 'new']) {
+    await writeAtomically(join(dir, 'link'), [text]);
+    expect(readFileSync(join(dir, 'x.xml'), 'utf8')).toBe(text);
+  }
+  expect(readlinkSync(join(dir, 'link'))).toBe('x.xml');
+  expect(readdirSync(dir)).toEqual(['link', 'x.xml']);
 });
 
-test.each([
-  ['no/x.xml', /the directory .*\/no does not exist\./, /mkdir -p /],
-  ['x.xml/x.xml', /x\.xml cannot be written/, /./],
-  ['.', /it is a directory/, /Specify a file/],
-])('%s is rejected', async (name, message, hint) => {
-  const rejected = expectWritable(join(dir, name));
-  await expect(rejected).rejects.toThrow(message);
-  await expect(rejected).rejects.toMatchObject({ hint: expect.stringMatching(hint) });
+test('a descriptor that is redirected to a file is appended to', async () => {
+  const log = join(dir, 'log');
+  writeFileSync(log, 'earlier\n');
+  const descriptor = openSync(log, 'a');
+  checkOutput(`/dev/fd/${descriptor}`, 'junit');
+  await writeAtomically(`/dev/fd/${descriptor}`, ['later\n']);
+  closeSync(descriptor);
+  expect(readFileSync(log, 'utf8')).toBe('earlier\nlater\n');
 });
 
 test('a pipe is written to, not replaced', async () => {
   const pipe = join(dir, 'pipe');
   execFileSync('mkfifo', [pipe]);
-  await expectWritable(pipe);
+  checkOutput(pipe, 'junit');
   const read = import('node:fs/promises').then(({ readFile }) => readFile(pipe, 'utf8'));
   await writeAtomically(pipe, ['through']);
   expect(await read).toBe('through');

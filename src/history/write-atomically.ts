@@ -1,67 +1,53 @@
 /** Writes files atomically, so that a full disk leaves no partial file. */
 import { randomBytes } from 'node:crypto';
-import { createWriteStream, statSync } from 'node:fs';
-import { open, rename, rm } from 'node:fs/promises';
+import { createWriteStream, lstatSync, readlinkSync, realpathSync, statSync } from 'node:fs';
+import { rename, rm } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import { fileError } from '../base/file-error.ts';
-import { shellQuote } from '../base/shell-quote.ts';
-import { UserError } from '../base/user-error.ts';
+
+/** These paths name an open descriptor, even if the shell has redirected it to a regular file. */
+const DESCRIPTOR = /^\/(?:dev\/std(?:out|err)|(?:dev|proc\/\w+)\/fd\/\d+)$/;
 
 /**
  * Writes the chunks to `path`, compressed if the name ends in `.gz`. An existing file is replaced only after everything
- * has been written. A special file such as `/dev/stdout` is written directly. Throws a `UserError`.
+ * has been written. A stream such as `/dev/stdout` is appended to. Throws a `UserError`.
  */
 export async function writeAtomically(
   path: string,
   chunks: Iterable<string> | AsyncIterable<string>,
 ): Promise<void> {
-  const isSpecialFile = isDevice(path);
-  const temporary = isSpecialFile ? path : temporaryPath(path);
   const compression = path.endsWith('.gz') ? [createGzip()] : [];
+  const append = (to: string): Promise<void> =>
+    pipeline([Readable.from(chunks), ...compression, createWriteStream(to, { flags: 'a' })]);
+  let temporary: string | undefined;
   try {
-    await pipeline([Readable.from(chunks), ...compression, createWriteStream(temporary)]);
-    if (!isSpecialFile) await rename(temporary, path);
+    const file = findRegularFile(path);
+    if (file === undefined) return await append(path);
+    temporary = temporaryPath(file);
+    await append(temporary);
+    await rename(temporary, file);
   } catch (error) {
-    if (!isSpecialFile) await rm(temporary, { force: true }).catch(() => undefined);
+    if (temporary !== undefined) await rm(temporary, { force: true }).catch(() => undefined);
     throw fileError(path, 'written', error);
   }
 }
 
 /**
- * Checks that `writeAtomically` can write to the path, so that a command fails before it does any work. Leaves no files
- * behind, and accepts `undefined`. Throws a `UserError`.
+ * Returns the file that a write to this path creates or replaces, which is never a symbolic link. Returns undefined for a
+ * stream, such as a terminal or a pipe.
  */
-export async function expectWritable(path: string | undefined): Promise<void> {
-  if (path === undefined) return;
-  const directory = dirname(resolve(path));
-  if (statSync(directory, { throwIfNoEntry: false }) === undefined)
-    throw new UserError(
-      `${path} cannot be written: the directory ${directory} does not exist.`,
-      `Create it first (mkdir -p ${shellQuote(directory)}), or specify another path.`,
-    );
-  if (isDevice(path)) return;
-  try {
-    if (statSync(path, { throwIfNoEntry: false })?.isDirectory() === true)
-      throw Object.assign(new Error('it is a directory'), { code: 'EISDIR' });
-    const probePath = temporaryPath(path);
-    await (await open(probePath, 'w')).close();
-    await rm(probePath);
-  } catch (error) {
-    throw fileError(path, 'written', error);
-  }
-}
-
-/** Returns whether the path is a special file, such as a terminal or a pipe, which cannot be replaced by a rename. */
-function isDevice(path: string): boolean {
-  if (path.startsWith('/dev/')) return true;
+export function findRegularFile(path: string): string | undefined {
+  // This call also rejects a cycle of links.
   const stats = statSync(path, { throwIfNoEntry: false });
-  return stats !== undefined && !stats.isFile() && !stats.isDirectory();
+  if (DESCRIPTOR.test(path) || stats?.isFIFO() || stats?.isCharacterDevice()) return undefined;
+  if (!lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink()) return path;
+  return findRegularFile(resolve(realpathSync(dirname(path)), readlinkSync(path)));
 }
 
 /** Returns a new temporary name, so that concurrent writers of one path do not share a file. */
-function temporaryPath(path: string): string {
+export function temporaryPath(path: string): string {
   return `${path}.${randomBytes(4).toString('hex')}.part`;
 }

@@ -47,7 +47,7 @@ test('never overwrites the input, even through a link', async () => {
   await link(file('own.jsonl'), file('hard.jsonl'));
   for (const out of ['own.jsonl', 'soft.jsonl', 'hard.jsonl']) {
     const converted = convertHistory(file('own.jsonl'), file(out), { store: dir });
-    await expect(converted).rejects.toThrow('is the input history');
+    await expect(converted).rejects.toThrow('is an input of this command');
   }
   expect(await readFile(file('own.jsonl'), 'utf8')).toBe(text);
 });

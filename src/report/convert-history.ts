@@ -1,5 +1,4 @@
 /** Converts a history into the format of another tool. */
-import { statSync } from 'node:fs';
 import { needsRawValues, requestedCheckers } from '../checkers/check-names.ts';
 import { inferModel } from '../checkers/infer-model.ts';
 import { shellQuote } from '../base/shell-quote.ts';
@@ -7,6 +6,7 @@ import { UserError } from '../base/user-error.ts';
 import { type Conversion, importForConversion } from '../checkers/analyze/import/importer.ts';
 import { parseColumnMap } from '../history/import/importer.ts';
 import { type OutputFormat, serializeHistory } from '../history/formats/write-history.ts';
+import { checkOutput } from '../history/check-output.ts';
 import { readHistory } from '../history/read.ts';
 import { locate } from '../history/store.ts';
 import { writeAtomically } from '../history/write-atomically.ts';
@@ -41,11 +41,7 @@ export async function convertHistory(
 ): Promise<ConversionResult> {
   const format = to ?? inferFormat(out);
   const located = await locate(history, store);
-  if (isSameFile(located.history, out))
-    throw new UserError(
-      `${out} is the input history, which is never overwritten.`,
-      'Choose another output file.',
-    );
+  checkOutput(out, format, [located.history]);
   const assumptions = parseAssumptions(assume);
   const job = {
     assumptions,
@@ -70,14 +66,6 @@ export async function convertHistory(
     ...(format === 'jsonl' ? [] : noteLostSettings(out, conversion)),
   ];
   return { file: located.history, out, format, events: converted.events.length, notes };
-}
-
-/** Whether both paths refer to the same file, following links. */
-function isSameFile(one: string, other: string): boolean {
-  const [a, b] = [one, other].map((path) =>
-    statSync(path, { bigint: true, throwIfNoEntry: false }),
-  );
-  return a !== undefined && b !== undefined && a.dev === b.dev && a.ino === b.ino;
 }
 
 /**

@@ -2,9 +2,11 @@
 import { mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileError } from '../base/file-error.ts';
+import { UserError } from '../base/user-error.ts';
 import type { FileReport } from '../checkers/analyze/check-argument.ts';
 import { cycleFile } from './charts/cycle-figure.ts';
 import { besideHistory } from './html/read-report.ts';
+import { checkOutput } from '../history/check-output.ts';
 import { writeAtomically } from '../history/write-atomically.ts';
 
 /** Matches the file names of generated cycle diagrams, such as `1-G0.svg`. */
@@ -25,10 +27,11 @@ export async function writeCycles({ located, checked }: FileReport): Promise<str
   const directory = besideHistory(located.history, 'cycles', '');
   try {
     await mkdir(directory, { recursive: true });
-    for (const name of await readdir(directory))
-      if (DIAGRAM_FILE.test(name)) await rm(join(directory, name));
+    const earlier = (await readdir(directory)).filter((name) => DIAGRAM_FILE.test(name));
+    for (const name of earlier) checkOutput(join(directory, name), 'svg');
+    for (const name of earlier) await rm(join(directory, name));
   } catch (error) {
-    throw fileError(directory, 'written', error);
+    throw error instanceof UserError ? error : fileError(directory, 'written', error);
   }
   for (const [i, { type, text }] of diagrams.entries())
     await writeAtomically(join(directory, `${i + 1}-${type}.svg`), [text]);

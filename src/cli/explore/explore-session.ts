@@ -2,7 +2,8 @@
 import { renderDot } from '../../kv/explore/dot.ts';
 import { explore } from '../../kv/explore/explore.ts';
 import { Space } from '../../kv/explore/space.ts';
-import { expectWritable, writeAtomically } from '../../history/write-atomically.ts';
+import { checkOutput } from '../../history/check-output.ts';
+import { writeAtomically } from '../../history/write-atomically.ts';
 import type { Model } from '../../kv/protocols/model/model.ts';
 import { exploreDocument, exploreProgress, exploreText } from '../../report/explore-text.ts';
 import { parseMemoryMb } from '../../report/memory-flag.ts';
@@ -39,7 +40,7 @@ export async function runExploreSession(
   if (flags.step === true) return walk(model, flags.path, view);
   const { again, print, note, progress, quiet } = view;
   const { dot } = flags;
-  await expectWritable(dot);
+  checkOutput(dot, 'dot');
   const signals = listenToSignals(() => undefined);
   const exploration = await explore(model, {
     ...options,

@@ -6,7 +6,8 @@ import type { TraceEvent } from '../../base/trace-event.ts';
 import { UserError } from '../../base/user-error.ts';
 import { drawSvg } from '../../base/diagram/draw-svg.ts';
 import { drawText } from '../../base/diagram/draw-text.ts';
-import { expectWritable, writeAtomically } from '../../history/write-atomically.ts';
+import { checkOutput } from '../../history/check-output.ts';
+import { writeAtomically } from '../../history/write-atomically.ts';
 import { loadProtocol } from '../protocols/protocols.ts';
 import { readRun } from '../../runner/run/read-run.ts';
 import { openClusterTrace, openRunTrace } from './read-trace.ts';
@@ -57,7 +58,7 @@ const BEFORE_US = 20_000;
 /** Draws the requested part of a run's or a cluster's trace. Throws a `UserError` if there is no trace. */
 export async function diagramRun(request: DiagramRequest): Promise<Diagram> {
   const { all = false, rows, svg } = request;
-  await expectWritable(svg);
+  checkOutput(svg, 'svg', [request.run]);
   const { name, open, anomaly, quiet, wrong = [] } = await openSource(request);
   const userSelection = requestedSelection(request);
   const shownSelection =

@@ -1,9 +1,17 @@
 /** Lists the runs in a store with their results, and removes them. */
+import { existsSync } from 'node:fs';
 import { lstat, readdir, rm, rmdir, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { parseDuration } from '../../base/parse-duration.ts';
 import { UserError } from '../../base/user-error.ts';
-import { locate, updateLatestLink, runDirectory, runsIn } from '../../history/store.ts';
+import { newestFirst } from '../../history/jepsen-store.ts';
+import {
+  isLinkToRun,
+  locate,
+  updateLatestLink,
+  runDirectory,
+  runsIn,
+} from '../../history/store.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { Results } from '../../runner/run/results.ts';
 import { readDocument } from '../../runner/run/read-run.ts';
@@ -122,9 +130,12 @@ function matchesFilter({ valid, workload }: StoredRunSummary, filter: RunFilter)
   );
 }
 
-/** Returns the directories of all runs, newest first. */
+/** Returns the directories of all runs, newest first. Other programs also name directories after the time. */
 async function listRunDirectories(store: string): Promise<string[]> {
-  return (await runsIn(store)).toSorted((a, b) => (basename(a) < basename(b) ? 1 : -1));
+  const runs = (await runsIn(store))
+    .map(runDirectory)
+    .filter(({ plan, history }) => existsSync(plan) || existsSync(history));
+  return newestFirst(runs.map(({ dir }) => dir));
 }
 
 /** Parses the start time from a directory name such as `20261222T201357Z-2`, or Jepsen's `20260303T100000.000+0100`. */
@@ -210,7 +221,8 @@ export async function removeRuns(store: string, dirs: readonly string[]): Promis
     const [newest] = await listRunDirectories(directory);
     if (newest !== undefined) await updateLatestLink(directory, newest);
     else {
-      await rm(join(directory, 'latest'), { force: true });
+      const link = join(directory, 'latest');
+      if (await isLinkToRun(link)) await rm(link, { force: true });
       if (directory !== store) await rmdir(directory).catch(() => undefined);
     }
   }

@@ -84,6 +84,7 @@ describe('incarnations', () => {
 
 describe('the directory lock', () => {
   test('is taken over from a dead process, even if its pid has been reused', async () => {
+    await writeFile(join(dir, 'incarnation'), '');
     for (const stale of ['999999999 1\n', `${process.ppid} 1\n`, `${process.pid} 1\n`, '', 'x']) {
       await writeFile(join(dir, 'lock'), stale);
       await (

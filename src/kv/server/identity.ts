@@ -14,6 +14,7 @@ import { join } from 'node:path';
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeId } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
+import { checkOutput } from '../../history/check-output.ts';
 import { LOG, createDurableDirectory, replaceFile } from './file-log.ts';
 import { CorruptFileError } from './replacement.ts';
 
@@ -147,6 +148,8 @@ async function readIncarnation(dir: string, owner: Owner): Promise<number | unde
  */
 export async function lockDirectory(dir: string): Promise<() => Promise<void>> {
   const path = join(dir, LOCK);
+  // In a directory that no replica has used, a file of this name may be the user's.
+  if (!existsSync(join(dir, FILE))) checkOutput(path, 'lock');
   const lockText = `${process.pid} ${(await processStartTime(process.pid)) ?? 'unknown'}\n`;
   const tempLock = join(dir, `.lock-${process.pid}`);
   try {

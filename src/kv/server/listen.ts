@@ -1,5 +1,5 @@
 /** Listens on ports and unix sockets, and turns failures into actionable errors. */
-import { chmod, rm } from 'node:fs/promises';
+import { chmod, lstat, rm } from 'node:fs/promises';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { UserError } from '../../base/user-error.ts';
 
@@ -43,13 +43,15 @@ export async function listenOnSocket(server: Server, path: string): Promise<void
       'Stop it first, or choose another path.',
     );
   try {
+    const existing = await lstat(path).catch(() => undefined);
+    if (existing?.isSocket() === false) throw new Error('it exists and is not a socket');
     await rm(path, { force: true });
     await startListening(server, { path });
     await chmod(path, 0o600);
   } catch (error) {
     throw new UserError(
       `cannot listen on ${path}: ${(error as Error).message}`,
-      'Choose a path in a directory that you can write to.',
+      'Choose an unused path in a directory that you can write to.',
     );
   }
 }

@@ -6,6 +6,7 @@
 import { closeSync, fstatSync, openSync, writeSync } from 'node:fs';
 import type { NodeId } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
+import { checkOutput } from '../../history/check-output.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import { MachineTrace } from '../trace/machine-trace.ts';
 
@@ -70,6 +71,7 @@ export class ReplicaTrace {
 }
 
 export function openForTrace(path: string): number {
+  checkOutput(path, 'trace');
   try {
     return openSync(path, 'a', 0o600);
   } catch (error) {

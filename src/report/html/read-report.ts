@@ -12,7 +12,8 @@ import { readDocument } from '../../runner/run/read-run.ts';
 import { readSamples } from '../../runner/run/read-samples.ts';
 import type { Results } from '../../runner/run/results.ts';
 import { checkArgument, type FileReport } from '../../checkers/analyze/check-argument.ts';
-import { expectWritable, writeAtomically } from '../../history/write-atomically.ts';
+import { checkOutput } from '../../history/check-output.ts';
+import { writeAtomically } from '../../history/write-atomically.ts';
 import type { ReportInput } from './report-input.ts';
 import { listRunFiles, updateLinks } from './update-links.ts';
 import { runPage } from './run-page.ts';
@@ -39,7 +40,7 @@ export async function writeReport(
 ): Promise<ReportDocument> {
   const located = await locate(argument, store);
   const file = out ?? defaultFile(located);
-  await expectWritable(file);
+  checkOutput(file, 'html', [located.history]);
   const input = await readReport(located);
   // The navigation links are relative to the run directory, so a report that is written elsewhere omits them.
   const text = runPage(out === undefined ? input : { ...input, links: undefined });
@@ -77,6 +78,7 @@ export async function writeCheckPage(report: FileReport): Promise<string | undef
   const { history: path, run } = located;
   const { size } = await stat(path);
   const file = besideHistory(path, 'check');
+  checkOutput(file, 'html');
   const text = runPage({
     ...(await readRunMetadata(located)),
     ...(await loadReportHistory(report, size)),

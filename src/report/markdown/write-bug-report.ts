@@ -18,7 +18,8 @@ import { readSamples } from '../../runner/run/read-samples.ts';
 import type { History } from '../../history/event.ts';
 import { readHistory } from '../../history/read.ts';
 import { locate } from '../../history/store.ts';
-import { expectWritable, writeAtomically } from '../../history/write-atomically.ts';
+import { checkOutput } from '../../history/check-output.ts';
+import { writeAtomically } from '../../history/write-atomically.ts';
 import type { ReportDocument, ReportOptions } from '../html/read-report.ts';
 import { formatBugReport } from './bug-report.ts';
 
@@ -36,7 +37,7 @@ export async function writeBugReport(
       'Give a recipe or an invalid run, or remove --markdown.',
     );
   const file = out ?? join(directory.dir, 'report.md');
-  await expectWritable(file);
+  checkOutput(file, 'markdown', [directory.history]);
   const { history } = await readHistory(directory.history);
   const relevant = all.anomalies.filter(
     (each) => stored === undefined || getSymptom(each) === stored.recipe.symptom,
