@@ -7,14 +7,15 @@ const COLUMNS: Record<Severity, string> = {
   error: 'Ordinary',
   abnormal: 'Abnormal',
   exception: 'Exception',
-  bug: 'Programming error',
   fatal: 'Fatal',
+  suspect: 'Suspect',
+  bug: 'Bug',
 };
 
 const ROWS: Record<Circumstance, string> = {
   host: 'its host became unreachable',
-  declared:
-    '`mayExit` of the [test](tests.md#crashes) or [target](targets.md#custom-targets) lists it',
+  declared: "a pattern in the [target's](targets.md#custom-targets) `mayExit` matches it",
+  listed: '`mayExit` lists its code or [its service](tests.md#crashes)',
   delay: 'a dependency was delayed',
   dependency: 'a dependency had another fault',
   damage: 'its files were damaged',

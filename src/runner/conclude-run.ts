@@ -9,14 +9,13 @@ import type { RunContext } from './run/run-facts.ts';
 import type { RunRecord } from './run/run-record.ts';
 import type { Recording } from './run/record-run.ts';
 import { findLongOutage } from './run/long-outage.ts';
-import { damagedNodes } from './run/damaged-nodes.ts';
+import { findPanicExcuses } from './run/damaged-nodes.ts';
 import { decideRunVerdict, mustServe } from './run/run-verdict.ts';
 import type { Panic } from './run/panics.ts';
 import { suggestLeaderOnly } from './run/leader-only-hint.ts';
 import { readLogExcerpt } from './run/log-excerpt.ts';
 import { explainVerdict } from './run/start-hints.ts';
 import { findPanics, logTails, redactLogs, selectPanicPatterns } from './run/run-logs.ts';
-import { getShapeSpec } from '../nemesis/kinds.ts';
 import { distortsWaits } from '../nemesis/kinds/clock.ts';
 import { checkNodeLogs } from '../checkers/analyze/node-logs.ts';
 import { formatRepeatCommand } from './plan/plan-request.ts';
@@ -178,16 +177,14 @@ function decideVerdict(
 
 async function collectPanics(
   { plan, setup, directory }: StartedRun,
-  { faults, crashes }: RunRecord,
+  run: RunRecord,
 ): Promise<Panic[]> {
   const patterns = selectPanicPatterns(plan, setup.context);
   const declared = setup.context.subject.target.mayExit?.filter((each) => each instanceof RegExp);
-  const diskErrors = faults
-    .filter(({ fault, startNs }) => startNs !== undefined && getShapeSpec(fault)?.mayCrash === true)
-    .flatMap(({ nodes }) => nodes);
-  const crashed = crashes.map(({ node }) => node);
-  const panics = await findPanics(directory.nodes, patterns, diskErrors, crashed, declared);
-  return panics.filter(({ node }) => !damagedNodes(faults).includes(node));
+  const crashed = run.crashes.map(({ node }) => node);
+  return findPanics(directory.nodes, patterns, crashed, declared, (node) =>
+    findPanicExcuses(run, node),
+  );
 }
 
 /**

@@ -26,7 +26,7 @@ export async function findKnobFallback(
   const { exit } = error;
   if (getEffect('knobs', exit) === 'crash') return { error };
   const patterns = selectPanicPatterns(plan, setup.context);
-  const [panic] = await findPanics(directory.nodes, patterns, [], [exit.node]);
+  const [panic] = await findPanics(directory.nodes, patterns, [exit.node]);
   if (panic !== undefined)
     return { error: new UserError(error.message, `${error.hint}\n${describePanic(panic)}`) };
   const hasRecurred = setup.unmet?.some(({ name }) => name === NAME) === true;

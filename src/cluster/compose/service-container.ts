@@ -81,12 +81,15 @@ export class ServiceContainer extends Container {
     this.#completed = code === 0 && mayComplete && !restarts;
     const isExpected = role !== 'node' || (this.#mayRunWorkload && !this.#wasKilled);
     if (this.#completed && isExpected) return;
-    const event = assessExit(exit, {
-      restart: restarts && 'and was restarted, as its restart policy requires',
-      completion:
-        this.#completed && `for good, so faults have no effect; exclude it with --spare ${node}`,
-      spared: role === 'spared' && 'although it is spared',
-    });
+    const event = assessExit(
+      { ...exit, isPid1: this.#service['init'] !== true },
+      {
+        restart: restarts && 'and was restarted, as its restart policy requires',
+        completion:
+          this.#completed && `for good, so faults have no effect; exclude it with --spare ${node}`,
+        spared: role === 'spared' && 'although it is spared',
+      },
+    );
     this.context.emit(event);
     if (restarts && event.type === 'excused-exit')
       this.#restartTimer = setTimeout(() => void this.start().catch(() => {}), RESTART_DELAY_MS);

@@ -82,6 +82,8 @@ export function programFlags(spec: ProgramSpec, { command, args, env = {} }: Com
   return [
     'create',
     '--interactive',
+    // As PID 1, the program would ignore its own SIGABRT, and `abort()` would end it with SIGSEGV.
+    '--init',
     '--name',
     name,
     ...LOG_FLAGS,

@@ -1,3 +1,4 @@
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type Circumstance, EXIT_TABLE, type Exit, assessExit } from './assess-exit.ts';
 
@@ -13,8 +14,12 @@ const EXITS = {
   SIGKILL: exit('SIGKILL'),
   assert: exit(1, 'assert failed: index <= last'),
   Error: exit(1, '  ^', 'Error: read ECONNRESET', 'Node.js v24.0.0'),
+  logged: exit(1, 'Error: lost the lease', '    at renew (a.js:1:1)'),
+  unparsed: exit(127, 'exception error: undefined function', '  in function  a:b/1'),
   TypeError: exit(1, '  ^', 'TypeError: x is not a function', 'Node.js v24.0.0'),
   panic: exit(2, 'panic: lost the log', '', 'goroutine 1 [running]:'),
+  SIGBUS: exit('SIGBUS'),
+  pid1: { ...exit(139), isPid1: true },
   SIGSEGV: exit(139),
 };
 
@@ -36,21 +41,22 @@ test('the effect of each exit in each circumstance', () => {
   );
   expect(`\n${lines.join('\n')}\n`).toMatchInlineSnapshot(`
     "
-               zero       one        SIGTERM    SIGKILL    assert     Error      TypeError  panic      SIGSEGV
-    host       note       note       note       note       note       note       note       note       note
-    declared   note       note       note       note       note       note       note       note       note
-    delay      note       weak       weak       weak       weak       weak       crash      crash      crash
-    dependency note       note       note       note       note       weak       crash      crash      crash
-    damage     note       note       note       note       note       weak       weak       note       note
-    disk       note       note       note       note       note       weak       weak       note       note
-    membership note       note       note       crash      crash      weak       crash      crash      crash
-    restart    note       note       note       note       note       weak       crash      crash      crash
-    completion note       crash      crash      crash      crash      crash      crash      crash      crash
-    spared     note       note       note       note       note       weak       weak       weak       weak
-    abort      unknown    unknown    unknown    unknown    unknown    unknown    crash      unknown    unknown
-    port       unknown    unknown    unknown    unknown    unknown    unknown    crash      unknown    unknown
-    clock      unknown    unknown    unknown    unknown    unknown    unknown    crash      unknown    unknown
-    knobs      weak       weak       weak       crash      crash      weak       crash      crash      crash
+               zero       one        SIGTERM    SIGKILL    assert     Error      logged     unparsed   TypeError  panic      SIGBUS     pid1       SIGSEGV
+    host       note       note       note       note       note       note       note       note       note       note       note       note       note
+    declared   note       note       note       note       note       note       note       note       note       note       note       note       note
+    listed     note       note       note       note       note       note       note       weak       crash      note       note       weak       crash
+    damage     note       note       note       note       note       note       note       weak       crash      note       note       weak       crash
+    disk       note       note       note       note       note       note       note       weak       crash      note       note       weak       crash
+    delay      note       weak       weak       weak       weak       weak       weak       weak       crash      crash      crash      crash      crash
+    dependency note       note       note       note       weak       weak       weak       weak       crash      crash      crash      crash      crash
+    membership note       note       note       crash      crash      weak       weak       weak       crash      crash      crash      crash      crash
+    restart    note       note       note       note       weak       weak       weak       weak       crash      crash      crash      crash      crash
+    completion note       crash      crash      crash      crash      crash      crash      crash      crash      crash      crash      crash      crash
+    spared     note       note       note       note       weak       weak       weak       weak       weak       weak       weak       weak       weak
+    abort      unknown    unknown    unknown    unknown    unknown    unknown    unknown    unknown    crash      unknown    unknown    crash      crash
+    port       unknown    unknown    unknown    unknown    unknown    unknown    unknown    unknown    crash      unknown    unknown    crash      crash
+    clock      unknown    unknown    unknown    unknown    unknown    unknown    unknown    unknown    crash      unknown    unknown    crash      crash
+    knobs      weak       weak       weak       crash      crash      weak       weak       weak       crash      crash      crash      crash      crash
     "
   `);
 });
@@ -68,4 +74,54 @@ test('the first circumstance that excuses an exit decides', () => {
 test('a circumstance remains when the exit is assessed again after its end', () => {
   const excused = assessExit(EXITS.one, { dependency: 'during the restart of db' });
   expect(assessExit(excused, { dependency: undefined })).toEqual(excused);
+});
+
+/** Each list goes from mild to bad. An unparsed trace may hide a bug, so a deliberate stop is not worse than that. */
+const CHAINS: Exit[][] = [
+  [
+    EXITS.zero,
+    EXITS.one,
+    EXITS.logged,
+    EXITS.Error,
+    EXITS.panic,
+    EXITS.pid1,
+    EXITS.TypeError,
+    EXITS.SIGSEGV,
+  ],
+  [
+    EXITS.one,
+    EXITS.SIGKILL,
+    EXITS.assert,
+    exit('SIGABRT'),
+    EXITS.SIGBUS,
+    exit(101),
+    exit('SIGTRAP'),
+    EXITS.pid1,
+  ],
+  [EXITS.SIGTERM, EXITS.logged, EXITS.unparsed, EXITS.pid1, exit('SIGFPE')],
+  ...Object.values(EXITS).map(({ log }) => [
+    exit(0, ...log),
+    exit(1, ...log),
+    ...(log === EXITS.unparsed.log ? [] : [exit('SIGABRT', ...log)]),
+    { ...exit(139, ...log), isPid1: true },
+    exit(139, ...log),
+  ]),
+];
+
+test('a worse exit never gets a milder effect, whatever the circumstances', () => {
+  const rows = Object.keys(EXIT_TABLE) as Circumstance[];
+  // The last rows are consulted only for a crash, and on their own.
+  const circumstances = fc.oneof(
+    fc.subarray(rows.slice(0, rows.indexOf('abort'))),
+    fc.tuple(fc.constantFrom(...rows)),
+  );
+  const isMonotonic = (applicable: Circumstance[]): void => {
+    for (const chain of CHAINS) {
+      const ranks = chain.map((sample) =>
+        ['note', 'weak', 'unknown', 'crash'].indexOf(assess(sample, ...applicable)),
+      );
+      expect(ranks, JSON.stringify(chain)).toEqual(ranks.toSorted((a, b) => a - b));
+    }
+  };
+  fc.assert(fc.property(circumstances, isMonotonic), { examples: rows.map((row) => [[row]]) });
 });

@@ -1,25 +1,33 @@
 /** Decides what an unexpected exit means for the verdict. Other code only reports circumstances, and restarts processes. */
 import type { NodeName } from '../../base/operation.ts';
-import { classifyExit, type ExitStatus, SEVERITIES } from './classify-exit.ts';
+import {
+  classifyExit,
+  type ExitStatus,
+  getTail,
+  SEVERITIES,
+  type Severity,
+} from './classify-exit.ts';
+import { hasTrace, namesDeliberateError } from './failure-reports.ts';
 
 export type Effect = 'note' | 'weak' | 'unknown' | 'crash';
 
 /** Each row has the effects in the order of `SEVERITIES`. The first row that applies and is not `crash` decides. */
 export const EXIT_TABLE = {
-  host: ['note', 'note', 'note', 'note', 'note', 'note'],
-  declared: ['note', 'note', 'note', 'note', 'note', 'note'],
-  delay: ['note', 'weak', 'weak', 'weak', 'crash', 'crash'],
-  dependency: ['note', 'note', 'note', 'weak', 'crash', 'crash'],
-  damage: ['note', 'note', 'note', 'weak', 'weak', 'note'],
-  disk: ['note', 'note', 'note', 'weak', 'weak', 'note'],
-  membership: ['note', 'note', 'crash', 'weak', 'crash', 'crash'],
-  restart: ['note', 'note', 'note', 'weak', 'crash', 'crash'],
-  completion: ['note', 'crash', 'crash', 'crash', 'crash', 'crash'],
-  spared: ['note', 'note', 'note', 'weak', 'weak', 'weak'],
-  abort: ['unknown', 'unknown', 'unknown', 'unknown', 'crash', 'unknown'],
-  port: ['unknown', 'unknown', 'unknown', 'unknown', 'crash', 'unknown'],
-  clock: ['unknown', 'unknown', 'unknown', 'unknown', 'crash', 'unknown'],
-  knobs: ['weak', 'weak', 'crash', 'weak', 'crash', 'crash'],
+  host: ['note', 'note', 'note', 'note', 'note', 'note', 'note'],
+  declared: ['note', 'note', 'note', 'note', 'note', 'note', 'note'],
+  listed: ['note', 'note', 'note', 'note', 'note', 'weak', 'crash'],
+  damage: ['note', 'note', 'note', 'note', 'note', 'weak', 'crash'],
+  disk: ['note', 'note', 'note', 'note', 'note', 'weak', 'crash'],
+  delay: ['note', 'weak', 'weak', 'weak', 'crash', 'crash', 'crash'],
+  dependency: ['note', 'note', 'note', 'weak', 'crash', 'crash', 'crash'],
+  membership: ['note', 'note', 'crash', 'weak', 'crash', 'crash', 'crash'],
+  restart: ['note', 'note', 'note', 'weak', 'crash', 'crash', 'crash'],
+  completion: ['note', 'crash', 'crash', 'crash', 'crash', 'crash', 'crash'],
+  spared: ['note', 'note', 'note', 'weak', 'weak', 'weak', 'weak'],
+  abort: ['unknown', 'unknown', 'unknown', 'unknown', 'unknown', 'crash', 'crash'],
+  port: ['unknown', 'unknown', 'unknown', 'unknown', 'unknown', 'crash', 'crash'],
+  clock: ['unknown', 'unknown', 'unknown', 'unknown', 'unknown', 'crash', 'crash'],
+  knobs: ['weak', 'weak', 'crash', 'weak', 'crash', 'crash', 'crash'],
 } as const satisfies Record<string, readonly Effect[]>;
 
 export type Circumstance = keyof typeof EXIT_TABLE;
@@ -46,8 +54,18 @@ export interface ExcusedExit extends Exit {
 
 export type ExitEvent = ExcusedExit | (Exit & { readonly type: 'exit' });
 
+/**
+ * A stack trace may report a crash in a form that hermes does not recognize. It therefore makes a note weak, unless the
+ * circumstance would excuse the worst that it may stand for.
+ */
 export function getEffect(circumstance: Circumstance, exit: ExitStatus): Effect {
-  return EXIT_TABLE[circumstance][SEVERITIES.indexOf(classifyExit(exit))] as Effect;
+  const row = EXIT_TABLE[circumstance];
+  const column = SEVERITIES.indexOf(classifyExit(exit));
+  if (row[column] !== 'note') return row[column] as Effect;
+  const isAllowed = (severity: Severity): boolean => row[SEVERITIES.indexOf(severity)] === 'note';
+  const tail = getTail(exit);
+  const isDeliberate = column >= SEVERITIES.indexOf('exception') || namesDeliberateError(tail);
+  return !hasTrace(tail) || isAllowed(isDeliberate ? 'fatal' : 'bug') ? 'note' : 'weak';
 }
 
 /** Adds circumstances to an exit, and returns the event that reports it. */

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
+import { getEffect } from './assess-exit.ts';
 import { classifyExit, findExitError, quoteError } from './classify-exit.ts';
-import { isDeclared, parseDeclaredExits } from './declared-exits.ts';
+import { matchDeclared, parseDeclaredExits } from './declared-exits.ts';
 import { STACK_TRACES } from './stack-traces.case.ts';
 
 const TYPE_ERROR = [
@@ -15,6 +16,7 @@ test.each(STACK_TRACES)('$name', ({ severity, error, code, log }) => {
   const sample = exit(log.split('\n'), code);
   expect(classifyExit(sample)).toBe(severity);
   expect(findExitError(sample)).toEqual(error && expect.stringContaining(error));
+  expect(getEffect('restart', sample)).not.toBe('note');
 });
 
 test('a stack trace does not explain a clean exit, a kill or a much later exit', () => {
@@ -30,12 +32,13 @@ test('the output of an earlier incarnation is ignored', () => {
 
 test('an error in a bundle has no caret, and a long report may displace the error', () => {
   expect(classifyExit(exit(TYPE_ERROR.slice(1)))).toBe('bug');
-  expect(classifyExit(exit(['  socket: null', '}', 'Node.js v24.0.0']))).toBe('exception');
+  expect(getEffect('damage', exit(['  socket: null', '}', 'Node.js v24.0.0']))).toBe('weak');
 });
 
 test('a target declares an exit by its code, its uncaught error or its last lines', () => {
   const declared = parseDeclaredExits([3, /LOST the quorum/i, /not a function/]);
-  const matches = (log: string[], code?: number): boolean => isDeclared(exit(log, code), declared);
+  const matches = (log: string[], code?: number): boolean =>
+    Object.values(matchDeclared(exit(log, code), declared)).some(Boolean);
   expect([matches([], 3), matches(['lost the quorum', 'bye']), matches(TYPE_ERROR)]).toEqual([
     true,
     true,
@@ -46,9 +49,9 @@ test('a target declares an exit by its code, its uncaught error or its last line
   expect(() => parseDeclaredExits(['n*'])).toThrow('expected an exit code or a regular expression');
 });
 
-test('a failed assertion is a programming error, whatever its class', () => {
+test('a failed assertion is suspect, whatever its class', () => {
   const classify = (line: string) => classifyExit(exit(TYPE_ERROR.with(1, line)));
-  expect(classify('Error: assertion failed: the leader is not a member')).toBe('bug');
+  expect(classify('Error: assertion failed: the leader is not a member')).toBe('suspect');
   expect(classify('Error: the SAML assertion has expired')).toBe('exception');
 });
 
@@ -58,7 +61,39 @@ test('an unknown option is no programming error', () => {
 });
 
 test('a declared line explains an abort, but not a segmentation fault', () => {
-  const matches = (signal: string): boolean =>
-    isDeclared({ code: null, signal, log: ['lost the quorum'] }, parseDeclaredExits([/quorum/]));
-  expect([matches('SIGABRT'), matches('SIGSEGV')]).toEqual([true, false]);
+  const matches = (signal: string, isPid1 = false): boolean =>
+    Boolean(
+      matchDeclared(
+        { code: null, signal, log: ['lost the quorum'], isPid1 },
+        parseDeclaredExits([/quorum/]),
+      ).declared,
+    );
+  expect([matches('SIGABRT'), matches('SIGSEGV'), matches('SIGSEGV', true)]).toEqual([
+    true,
+    false,
+    true,
+  ]);
+});
+
+test('a code declares less than a pattern does', () => {
+  expect(matchDeclared(exit(TYPE_ERROR), [1])).toEqual({
+    declared: false,
+    listed: 'as its target declares',
+  });
+});
+
+test('the report of .NET explains the segmentation fault only of PID 1', () => {
+  const sample = exit(['Unhandled exception. System.IO.IOException: timed out'], 139);
+  expect([classifyExit(sample), classifyExit({ ...sample, isPid1: true })]).toEqual([
+    'bug',
+    'exception',
+  ]);
+});
+
+test('a class counts only as the error itself', () => {
+  const classify = (line: string) => classifyExit(exit(TYPE_ERROR.with(1, line)));
+  expect(['Error: the peer sent TypeError', 'DuplicateKeyError: 1'].map(classify)).toEqual([
+    'exception',
+    'exception',
+  ]);
 });

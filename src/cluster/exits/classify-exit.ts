@@ -1,6 +1,7 @@
 /** Classifies how a process has ended, from its status and its log alone. */
 import { truncate } from '../../base/truncate.ts';
-import { findUncaught, type Uncaught } from './find-uncaught.ts';
+import { isBugPanic, listPanics, LOGGED_ASSERTION, type Log } from './failure-reports.ts';
+import { findInDotNet, findUncaught, type Uncaught } from './find-uncaught.ts';
 
 export interface ExitStatus {
   readonly code: number | null;
@@ -9,29 +10,60 @@ export interface ExitStatus {
   readonly log: readonly string[];
   /** Enough lines for a whole stack trace, and if the runtime can tell, only those of the process that has exited. */
   readonly output?: readonly string[];
+  /** Whether the program may have been PID 1. That ignores its own SIGABRT, so `abort()` ends it with SIGSEGV. */
+  readonly isPid1?: boolean;
 }
 
-export const SEVERITIES = ['clean', 'error', 'abnormal', 'exception', 'bug', 'fatal'] as const;
+/** A `fatal` exit is a deliberate stop, and a `bug` is a programming error or a memory fault. A `suspect` one may be either. */
+export const SEVERITIES = [
+  'clean',
+  'error',
+  'abnormal',
+  'exception',
+  'fatal',
+  'suspect',
+  'bug',
+] as const;
 export type Severity = (typeof SEVERITIES)[number];
 
 /** A shell reports a signal as 128 plus its number. Higher codes are ordinary, such as that of `exit(-1)`. */
 const SIGNAL_CODES = { min: 129, max: 192 } as const;
 /** A server may shut itself down by sending these signals to its own process. */
 const SHUTDOWN_SIGNALS: readonly unknown[] = ['SIGINT', 130, 'SIGTERM', 143];
-const FATAL_SIGNALS: readonly unknown[] = ['SIGILL', 'SIGABRT', 'SIGBUS', 'SIGFPE', 'SIGSEGV'];
-const FATAL_CODES: readonly unknown[] = [132, 134, 135, 136, 139];
-/** Some programs report a failed assertion only by an ordinary exit. A logged exception and its frames do not count. */
-const ASSERTION = /^(?!\s|.*AssertionError).*assert(?:ion)?\b/i;
+/** `abort()` raises SIGTRAP in PID 1 on ARM64, and Rust exits with 101 after a panic, whatever its hook prints. */
+const ABORTS: readonly unknown[] = ['SIGABRT', 134, 'SIGTRAP', 133, 101];
+/** A mapped file raises SIGBUS if it was truncated or cannot be read. */
+const BUS_ERRORS: readonly unknown[] = ['SIGBUS', 135];
+const SEGMENTATION_FAULTS: readonly unknown[] = ['SIGSEGV', 139];
+const MEMORY_FAULTS = [...SEGMENTATION_FAULTS, 'SIGILL', 132, 'SIGFPE', 136];
 const MAX_QUOTE_LENGTH = 200;
 
 export function classifyExit(exit: ExitStatus): Severity {
   const { code, signal, log, output = log } = exit;
+  const status = signal ?? code;
   if (code === 0) return 'clean';
-  if (FATAL_SIGNALS.includes(signal) || FATAL_CODES.includes(code)) return 'fatal';
-  if (SHUTDOWN_SIGNALS.includes(signal ?? code)) return 'error';
-  const hasAssertion = output.slice(-log.length).some((line) => ASSERTION.test(line));
+  if (SHUTDOWN_SIGNALS.includes(status)) return 'error';
+  if (MEMORY_FAULTS.includes(status) && !mayBeAbort(exit)) return 'bug';
+  if (mayBeAbort(exit) || BUS_ERRORS.includes(status)) {
+    // The JVM, glibc and the sanitizers abort after they have reported a memory fault.
+    const reported = listPanics(output).some(isBugPanic) ? 'bug' : findUncaught(output)?.severity;
+    if (reported === 'bug' || reported === 'suspect') return reported;
+    if (isSignalled(exit) && findCause(exit) !== undefined) return 'exception';
+    return MEMORY_FAULTS.includes(status) ? 'suspect' : 'fatal';
+  }
+  const hasAssertion = getTail(exit).some((line) => LOGGED_ASSERTION.test(line));
   const isAbnormal = code === null || isSignalled(exit) || hasAssertion;
   return findCause(exit)?.severity ?? (isAbnormal ? 'abnormal' : 'error');
+}
+
+/** Returns whether a signal has ended the process that it cannot have sent on purpose. */
+export function isInvoluntary(exit: ExitStatus): boolean {
+  return [...MEMORY_FAULTS, ...BUS_ERRORS].includes(exit.signal ?? exit.code) && !mayBeAbort(exit);
+}
+
+/** Returns the last lines of the process that has exited. */
+export function getTail({ log, output = log }: ExitStatus): Log {
+  return output.slice(-log.length);
 }
 
 /** Returns the line that names the uncaught error of an exit, if it had one. */
@@ -41,8 +73,8 @@ export function findExitError(exit: ExitStatus): string | undefined {
 
 /** Returns a colon and the line that best explains an exit, or nothing if the exit was clean or silent. */
 export function quoteError(exit: ExitStatus): string {
-  const log = (exit.output ?? exit.log).slice(-exit.log.length);
-  const line = findExitError(exit) ?? findError(log) ?? log.findLast((each) => each.trim() !== '');
+  const log = getTail(exit);
+  const line = findExitError(exit) ?? findError(log) ?? log.findLast((each) => /^\S/.test(each));
   return exit.code === 0 || line === undefined ? '' : `: "${truncate(line, MAX_QUOTE_LENGTH)}"`;
 }
 
@@ -59,9 +91,17 @@ export function findError(log: readonly string[]): string | undefined {
 }
 
 function findCause(exit: ExitStatus): Uncaught | undefined {
-  return exit.code === 0 || isSignalled(exit) ? undefined : findUncaught(exit.output ?? exit.log);
+  const output = exit.output ?? exit.log;
+  if (mayBeAbort(exit) && isSignalled(exit)) return findInDotNet(output);
+  return exit.code === 0 || isSignalled(exit) ? undefined : findUncaught(output);
 }
 
 function isSignalled({ code, signal }: ExitStatus): boolean {
   return signal !== null || (code !== null && code >= SIGNAL_CODES.min && code <= SIGNAL_CODES.max);
+}
+
+function mayBeAbort({ code, signal, isPid1 = false }: ExitStatus): boolean {
+  return (
+    ABORTS.includes(signal ?? code) || (isPid1 && SEGMENTATION_FAULTS.includes(signal ?? code))
+  );
 }

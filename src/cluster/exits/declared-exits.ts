@@ -1,23 +1,14 @@
 /** Matches exits against the `mayExit` of a target. */
 import { UserError } from '../../base/user-error.ts';
-import { type ExitStatus, findExitError } from './classify-exit.ts';
+import type { Circumstances } from './assess-exit.ts';
+import { type ExitStatus, findExitError, isInvoluntary } from './classify-exit.ts';
 
 /** An exit code or a regular expression, in a form that can be sent to the supervisor. */
 export type DeclaredExit = number | Pick<RegExp, 'source' | 'flags'>;
 
 /** An earlier line may have nothing to do with the exit, and would then hide a crash. */
 const LAST_LINES = 5;
-/** A program may abort by design, but no line of its log explains these signals, or a shell's codes for them. */
-const INVOLUNTARY: readonly unknown[] = [
-  'SIGILL',
-  132,
-  'SIGBUS',
-  135,
-  'SIGFPE',
-  136,
-  'SIGSEGV',
-  139,
-];
+const TEXT = 'as its target declares';
 
 export function parseDeclaredExits(mayExit: readonly unknown[] = []): DeclaredExit[] {
   return mayExit.map((entry) => {
@@ -30,15 +21,19 @@ export function parseDeclaredExits(mayExit: readonly unknown[] = []): DeclaredEx
   });
 }
 
-export function isDeclared(exit: ExitStatus, declared: readonly DeclaredExit[] = []): boolean {
+/** Returns the circumstances that follow from the entries, if any matches. */
+export function matchDeclared(
+  exit: ExitStatus,
+  entries: readonly DeclaredExit[] = [],
+): Circumstances {
   const error = findExitError(exit);
-  const last = INVOLUNTARY.includes(exit.signal ?? exit.code)
-    ? []
-    : (exit.output ?? exit.log).slice(-LAST_LINES);
+  const last = isInvoluntary(exit) ? [] : (exit.output ?? exit.log).slice(-LAST_LINES);
   const lines = error === undefined ? last : [error];
-  return declared.some((entry) =>
-    typeof entry === 'number'
-      ? entry === exit.code
-      : lines.some((line) => new RegExp(entry.source, entry.flags).test(line)),
-  );
+  const matchesLine = (entry: DeclaredExit): boolean =>
+    typeof entry !== 'number' &&
+    lines.some((line) => new RegExp(entry.source, entry.flags).test(line));
+  return {
+    declared: entries.some(matchesLine) && TEXT,
+    listed: entries.some((entry) => entry === exit.code) && TEXT,
+  };
 }

@@ -48,8 +48,14 @@ function fuzz(exit: string, mayExit: string) {
       setTimeout(() => { ${exit} });
     });
   }`;
+  return fuzzWith(prelude, mayExit, '--nemesis none --time-limit 3');
+}
+
+/** Runs a store whose nodes execute `prelude` at each start. */
+function fuzzWith(prelude: string, mayExit: string, flags: string) {
+  const target = join(testDirectory(), 'target.mjs');
   writeFileSync(
-    join(files, 'target.mjs'),
+    target,
     `import { defectiveTarget } from ${JSON.stringify(import.meta.resolve('../../runner/run/defective-target.case.ts'))};
     const correct = defectiveTarget('none');
     export default {
@@ -57,14 +63,12 @@ function fuzz(exit: string, mayExit: string) {
       mayExit: ${mayExit},
       program(node) {
         const { command, args } = correct.program(node);
-        return { command, args: args.with(1, ${JSON.stringify(prelude)} + args[1]) };
+        return { command, args: args.with(1, ${JSON.stringify(prelude)} + args[1]), env: { DATA: node.dataDir } };
       },
     };`,
   );
-  const flags =
-    '--runtime process --workload register --nemesis none --time-limit 3 --rate 200 --seed 1';
-  return start(['fuzz', '--target', join(files, 'target.mjs'), '--store', dir, ...flags.split(' ')])
-    .ended;
+  const all = `--runtime process --workload register --rate 200 --seed 1 ${flags}`;
+  return start(['fuzz', '--target', target, '--store', dir, ...all.split(' ')]).ended;
 }
 
 test.each([
@@ -78,7 +82,25 @@ test.each([
   expect(stdout).not.toContain('mayExit');
 });
 
-test('an exit that the target does not declare is a crash', async () => {
-  const { code, stdout } = await fuzz('process.exit(4)', '[3, /lost the quorum/]');
+test.each([
+  ['process.exit(4)', '[3, /lost the quorum/]'],
+  ['undefined.members', '[1]'],
+])('`%s` is a crash despite mayExit %s', async (exit, mayExit) => {
+  const { code, stdout } = await fuzz(exit, mayExit);
   expect([code, stdout]).toEqual([1, expect.stringContaining('n1 crashed')]);
+});
+
+test.each([
+  ["throw new Error('bad checksum')", 0, /valid(?!.*weak)[^]*exited after its files were damaged/],
+  ["process.kill(process.pid, 'SIGSEGV')", 1, /exited unexpectedly on SIGSEGV/],
+])('`%s` after file damage gives the exit code %i', async (exit, expected, summary) => {
+  const prelude = `{
+    const fs = require('node:fs');
+    const [file, text] = [process.env.DATA + '/data', 'x'.repeat(4096)];
+    if (!fs.existsSync(file)) fs.writeFileSync(file, text);
+    if (fs.readFileSync(file, 'utf8') !== text) ${exit};
+  }`;
+  const flags = '--nodes 3 --nemesis corrupt:bitflip --time-limit 2 --failover 0.3';
+  const { code, stdout } = await fuzzWith(prelude, '[]', flags);
+  expect([code, stdout]).toEqual([expected, expect.stringMatching(summary)]);
 });

@@ -2,56 +2,59 @@
  * Finds the uncaught error with which a process has ended. Servers log stack traces during every fault, so only what a
  * language's runtime prints itself counts.
  */
+import { hasGoroutines, isBugError, isBugPanic, listPanics, type Log } from './failure-reports.ts';
+
 export interface Uncaught {
-  /** A `bug` is a programming error, which no failure of the environment should cause. */
-  readonly severity: 'exception' | 'bug' | 'fatal';
-  /** The line that names the error. It is undefined if a long report has displaced it. */
+  /** It is `error` if the program may have caught and logged the error. */
+  readonly severity: 'error' | 'exception' | 'fatal' | 'suspect' | 'bug';
+  /** The line that names the error. */
   readonly line: string | undefined;
 }
-
-type Log = readonly string[];
 
 /** A package manager, a file watcher or a shutdown hook may print this many lines after the report. */
 const MAX_LATER_LINES = 15;
 
 /** A program may throw an error of any class for its own assertions. */
 const FAILED_ASSERTION = /\bassert(?:ion)? fail/i;
-const NODE_BUG = /^(?:Type|Reference|Range|Assertion)Error\b/;
-/** `fetch` reports a network error as a `TypeError`, and some clients do so with the code of a system call. */
-const NODE_NETWORK_ERROR =
-  /^TypeError: (?:fetch failed|terminated|failed to fetch|network ?error|network request)\b(?!\.| is not)|\bcode: '(?:E[A-Z]+|UND_ERR_\w+)'/i;
-/** `parseArgs` rejects an unknown option with a `TypeError`. */
-const NODE_USAGE_ERROR = /^TypeError \[ERR_PARSE_ARGS_/;
+const ASSERTION_CLASS = /^(?:java\.lang\.)?AssertionError\b/;
+const CARET = /^\s*\^+\s*$/;
 const TRACEBACK = 'Traceback (most recent call last):';
-const PYTHON_BUG =
-  /^(?:Type|Attribute|Name|UnboundLocal|Index|Key|ZeroDivision|Recursion|Assertion)Error\b/;
-const JAVA_BUG =
-  /^(?:Exception in thread ".*?"|Caused by:) java\.\w+\.(?:(?:NullPointer|\w*IndexOutOfBounds|NegativeArraySize|ClassCast|Arithmetic|ConcurrentModification|NoSuchElement)Exception|(?:Assertion|StackOverflow)Error)\b/;
-const RUBY_BUG = /\((?:NoMethod|Name|Type|Index|Key|ZeroDivision|SystemStack)Error\)$/;
-const PHP_BUG = /Uncaught (?:Type|ArgumentCount|DivisionByZero|Assertion)?Error:/;
 /** These lines may follow the error of Python: details, and the warnings of the interpreter as it shuts down. */
-const PYTHON_EPILOGUE = /^(?:[\s(]|\[SQL|\[parameters|sys:1: |\+-+$|$)/;
+const PYTHON_EPILOGUE = /^(?:[\s(]|\[SQL|\[parameters|sys:1: |<sys>:0: |\+[-+]|$)/;
+const RUBY_DETAIL = /^(?:\s|$|\^|Did you mean)/;
+const PYTHON_CHAIN = /^(?:During handling of the above|The above exception was)/;
 
 export function findUncaught(log: Log): Uncaught | undefined {
-  const uncaught =
+  return (
     findInGo(log) ??
     findInNode(log) ??
     findInJava(log) ??
     findInPython(log) ??
     findInRuby(log) ??
-    findInPhp(log);
-  const isAssertion =
-    uncaught?.severity === 'exception' && FAILED_ASSERTION.test(uncaught.line ?? '');
-  return isAssertion ? { ...uncaught, severity: 'bug' } : uncaught;
+    findInPhp(log) ??
+    findInDotNet(log)
+  );
+}
+
+/** Rates a report by the worst of its errors, and quotes that or else the last. `omitted` precedes the class in each line. */
+function rate(lines: Log, omitted: RegExp = /^/): Uncaught {
+  const bug = lines.findLast((line) => isBugError(line.replace(omitted, '')));
+  if (bug !== undefined) return { severity: 'bug', line: bug };
+  const line = lines.findLast(
+    (each) => FAILED_ASSERTION.test(each) || ASSERTION_CLASS.test(each.replace(omitted, '')),
+  );
+  return line === undefined
+    ? { severity: 'exception', line: lines.at(-1) }
+    : { severity: 'suspect', line };
 }
 
 /** The stacks of the goroutines follow the message of a panic that was not recovered. */
 function findInGo(log: Log): Uncaught | undefined {
-  const start = log.findLastIndex((line) => /^(?:panic|fatal error): /.test(line));
-  const line = log[start];
-  if (line === undefined || !log.slice(start).some((each) => /^goroutine \d+ /.test(each)))
-    return undefined;
-  return { severity: line.startsWith('panic: runtime error') ? 'bug' : 'fatal', line };
+  const report = listPanics(log).findLast(([line = '']) =>
+    /^(?:panic|fatal error|SIG\w+): /.test(line),
+  );
+  if (report === undefined || !hasGoroutines(report)) return undefined;
+  return { severity: isBugPanic(report) ? 'bug' : 'fatal', line: report[0] };
 }
 
 /** Node marks the source of the error with a caret, prints the error, and ends with its own version. */
@@ -60,18 +63,17 @@ function findInNode(log: Log): Uncaught | undefined {
   if (end < 0 || log.length - end > MAX_LATER_LINES) return undefined;
   // The message of an assertion may have a caret too, below the lines of a diff.
   const isCaret = (line: string, i: number): boolean =>
-    /^\s*\^+\s*$/.test(line) && !/^[+-] /.test(log[i - 1] ?? '');
+    CARET.test(line) && !/^[+-] /.test(log[i - 1] ?? '');
   const caret = log.slice(0, end).findLastIndex(isCaret);
   // The caret is omitted in the long lines of a bundle.
   const start =
     caret < 0 ? log.slice(0, end).findLastIndex((line) => /^\w*Error\b/.test(line)) : caret + 1;
   const report = start < 0 ? [] : log.slice(start, end);
   const line = report.find((each) => /^\S/.test(each));
-  const isExpected = report.some(
-    (each) => NODE_NETWORK_ERROR.test(each) || NODE_USAGE_ERROR.test(each),
-  );
-  const isBug = NODE_BUG.test(line ?? '') && !isExpected;
-  return { severity: isBug ? 'bug' : 'exception', line };
+  // Some clients report a network error as a `TypeError` with the code of a system call.
+  const hasCode = report.some((each) => /\bcode: '(?:E[A-Z]+|UND_ERR_\w+)'/.test(each));
+  if (line === undefined) return undefined;
+  return line.startsWith('TypeError') && hasCode ? { severity: 'exception', line } : rate([line]);
 }
 
 /** The JVM outlives any thread but the main one, so the exception of another must be the last thing in the log. */
@@ -81,10 +83,8 @@ function findInJava(log: Log): Uncaught | undefined {
   const { trace, later } = split(log, start + 1, /^(?:\s|Caused by: )/);
   const isMain = log[start]?.startsWith('Exception in thread "main"');
   if (later.length > (isMain ? MAX_LATER_LINES : 0)) return undefined;
-  const line = trace.findLast((each) => each.startsWith('Caused by: ')) ?? (log[start] as string);
-  // A `Scanner` reports the end of a connection as a `NoSuchElementException`.
-  const isBug = JAVA_BUG.test(line) && !trace.some((each) => each.includes('java.util.Scanner.'));
-  return { severity: isBug ? 'bug' : 'exception', line };
+  const causes = trace.filter((each) => each.startsWith('Caused by: '));
+  return rate([log[start] as string, ...causes], /^(?:Exception in thread ".*?"|Caused by:) /);
 }
 
 /** A traceback begins where the exception was caught, so that of an uncaught one begins at the top level. */
@@ -97,34 +97,60 @@ function findInPython(fullLog: Log): Uncaught | undefined {
   const top = isGroup ? group : start;
   const [, frame] = /, in (<module>|_run_module_as_main)$/.exec(log[top + 1] ?? '') ?? [];
   if (start < 0 || frame === undefined) return undefined;
-  const [line, ...rest] = split(log, start + 1, /^\s/).later;
-  const later = rest.filter((each) => !PYTHON_EPILOGUE.test(each));
+  const [line, ...rest] = split(log, top + 1, /^\s/).later;
+  const end = isGroup ? rest.findLastIndex((each) => /^\+-+$/.test(each)) + 1 : 0;
+  // An exception that another one has replaced was handled, as the `KeyError` of a cache miss is.
+  const members = rest
+    .slice(0, end)
+    .filter((each, i) => /^[\w.]+(?::|$)/.test(each) && !PYTHON_CHAIN.test(rest[i + 2] ?? ''));
+  const later = rest.slice(end).filter((each) => !PYTHON_EPILOGUE.test(each));
   const isScript = frame === '<module>';
   if (line === undefined || (isScript && later.length > MAX_LATER_LINES)) return undefined;
   // A script can also catch an exception at its top level, and then log it or continue, so these signs leave a doubt.
   const mayBeLogged = later.length > 0 || /\b(?:ERROR|CRITICAL|WARNING)\b/.test(log[top - 1] ?? '');
-  return {
-    severity: PYTHON_BUG.test(line) && !(isScript && mayBeLogged) ? 'bug' : 'exception',
-    line,
-  };
+  const uncaught = rate([line, ...members]);
+  const isDoubtful =
+    isScript && mayBeLogged && uncaught.severity !== 'exception' && !FAILED_ASSERTION.test(line);
+  return isDoubtful ? { ...uncaught, severity: 'error' } : uncaught;
 }
 
-/** Ruby reports the exception of another thread in the same way, but announces it, and continues. */
+/** Ruby prints the causes after the error. It reports the exception of another thread in the same way, but announces it, and continues. */
 function findInRuby(log: Log): Uncaught | undefined {
-  const start = log.findLastIndex((line) => /^\S+:\d+:in [`'].*': .* \([A-Z][\w:]*\)$/.test(line));
-  const line = log[start];
-  if (line === undefined || log[start - 1]?.includes('terminated with exception')) return undefined;
-  const later = log.slice(start + 1).filter((each) => !/^\s+from /.test(each));
-  if (later.length > MAX_LATER_LINES) return undefined;
-  return { severity: RUBY_BUG.test(line) ? 'bug' : 'exception', line };
+  const isError = (line: string): boolean => /^\S+:\d+:in [`'].*': .* \([A-Z][\w:]*\)$/.test(line);
+  // The line above a caret is the source of the error.
+  const lines = log.filter((line, i) => !RUBY_DETAIL.test(line) && !CARET.test(log[i + 1] ?? ''));
+  const end = lines.findLastIndex(isError) + 1;
+  const before = lines.slice(0, end).findLastIndex((line) => !isError(line));
+  const errors = lines.slice(
+    before + (lines[before]?.includes('terminated with exception') ? 2 : 1),
+    end,
+  );
+  return errors.length === 0 || lines.length - end > MAX_LATER_LINES
+    ? undefined
+    : rate(errors, /^.*\(/);
 }
 
 /** A web server outlives the fatal error of a request, so the report must be the last thing in the log. */
 function findInPhp(log: Log): Uncaught | undefined {
-  const line = log.findLast((each) => /^(?:PHP )?Fatal error: +Uncaught /.test(each));
+  const prefix = /^(?:PHP )?Fatal error: +Uncaught /;
+  const line = log.findLast((each) => prefix.test(each));
   const isLast = /^\s+thrown in /.test(log.findLast((each) => each.trim() !== '') ?? '');
   if (line === undefined || !isLast) return undefined;
-  return { severity: PHP_BUG.test(line) ? 'bug' : 'exception', line };
+  // The engine throws the base class for a call on null or of an undefined function.
+  return line.includes('Uncaught Error:') ? { severity: 'bug', line } : rate([line], prefix);
+}
+
+/** .NET prints the inner exceptions before the frames, and then aborts. */
+export function findInDotNet(log: Log): Uncaught | undefined {
+  const prefix = /^(?:Unhandled exception\.| --->) /;
+  const start = log.findLastIndex((line) => line.startsWith('Unhandled exception. '));
+  const report = log.slice(start);
+  if (start < 0 || report.filter((line) => /^\S/.test(line)).length > MAX_LATER_LINES)
+    return undefined;
+  return rate(
+    report.filter((line) => prefix.test(line)),
+    prefix,
+  );
 }
 
 /** Separates the lines of a stack trace, which begins at `start`, from the later ones. */

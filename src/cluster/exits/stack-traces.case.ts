@@ -1,4 +1,4 @@
-/** The output of real programs on Node 24, Python 3.11, Java 17, Go 1.26, Ruby and PHP. */
+/** The output of real programs in several languages. */
 import type { Severity } from './classify-exit.ts';
 
 interface Sample {
@@ -199,7 +199,7 @@ IndexError: list index out of range`,
   },
   {
     name: 'Python: an IndexError that a script may have survived',
-    severity: 'exception',
+    severity: 'error',
     error: 'IndexError',
     code: 1,
     log: `Traceback (most recent call last):
@@ -211,7 +211,7 @@ removed from the cluster`,
   },
   {
     name: 'Python: an IndexError that a script logs last',
-    severity: 'exception',
+    severity: 'error',
     error: 'IndexError',
     code: 1,
     log: `ERROR:root:giving up
@@ -335,7 +335,7 @@ Node.js v24.21.0`,
   },
   {
     name: 'Node: an assertion with a diff',
-    severity: 'bug',
+    severity: 'suspect',
     error: 'AssertionError',
     code: 1,
     log: `node:internal/modules/run_main:107
@@ -365,7 +365,7 @@ Node.js v24.21.0`,
   },
   {
     name: 'Python: a TypeError before the output of an exit handler',
-    severity: 'exception',
+    severity: 'error',
     error: 'TypeError',
     code: 1,
     log: `Traceback (most recent call last):
@@ -459,5 +459,243 @@ Fatal error: Uncaught Error: Call to a member function foo() on null in /app/x.p
 Stack trace:
 #0 {main}
   thrown in /app/x.php on line 1`,
+  },
+  {
+    name: 'Python: a TypeError before a warning of version 3.13',
+    severity: 'bug',
+    error: 'TypeError',
+    code: 1,
+    log: `Traceback (most recent call last):
+  File "/app/t.py", line 18, in <module>
+    if m == 'never': never()
+                     ~~~~~^^
+  File "/app/t.py", line 16, in never
+    None['a']
+    ~~~~^^^^^
+TypeError: 'NoneType' object is not subscriptable
+<sys>:0: RuntimeWarning: coroutine 'w' was never awaited`,
+  },
+  {
+    name: 'Python: a TypeError before another member of its group',
+    severity: 'bug',
+    error: 'TypeError',
+    code: 1,
+    log: `  + Exception Group Traceback (most recent call last):
+  |   File "/app/t.py", line 19, in <module>
+  |     if m == 'group': asyncio.run(group(bad, reset))
+  |                      ~~~~~~~~~~~^^^^^^^^^^^^^^^^^^^
+  |   File "/usr/lib/python3.13/asyncio/runners.py", line 196, in run
+  |     return runner.run(main)
+  |            ~~~~~~~~~~^^^^^^
+  |   File "/usr/lib/python3.13/asyncio/runners.py", line 119, in run
+  |     return self._loop.run_until_complete(task)
+  |            ~~~~~~~~~~~~~~~~~~~~~~~~~~~~~^^^^^^
+  |   File "/usr/lib/python3.13/asyncio/base_events.py", line 726, in run_until_complete
+  |     return future.result()
+  |            ~~~~~~~~~~~~~^^
+  |   File "/app/t.py", line 12, in group
+  |     async with asyncio.TaskGroup() as g:
+  |                ~~~~~~~~~~~~~~~~~^^
+  |   File "/usr/lib/python3.13/asyncio/taskgroups.py", line 71, in __aexit__
+  |     return await self._aexit(et, exc)
+  |            ^^^^^^^^^^^^^^^^^^^^^^^^^^
+  |   File "/usr/lib/python3.13/asyncio/taskgroups.py", line 173, in _aexit
+  |     raise BaseExceptionGroup(
+  |     ...<2 lines>...
+  |     ) from None
+  | ExceptionGroup: unhandled errors in a TaskGroup (2 sub-exceptions)
+  +-+---------------- 1 ----------------
+    | Traceback (most recent call last):
+    |   File "/app/t.py", line 6, in bad
+    |     async def bad(): None['a']
+    |                      ~~~~^^^^^
+    | TypeError: 'NoneType' object is not subscriptable
+    +---------------- 2 ----------------
+    | Traceback (most recent call last):
+    |   File "/app/t.py", line 7, in reset
+    |     async def reset(): raise ConnectionResetError(104, 'reset')
+    |                        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
+    | ConnectionResetError: [Errno 104] reset
+    +------------------------------------`,
+  },
+  {
+    name: 'Python: a handled KeyError in a task group',
+    severity: 'exception',
+    error: 'ConnectionResetError',
+    code: 1,
+    log: `  + Exception Group Traceback (most recent call last):
+  |   File "/app/t.py", line 20, in <module>
+  |     if m == 'group2': asyncio.run(group(miss, reset))
+  |                       ~~~~~~~~~~~^^^^^^^^^^^^^^^^^^^^
+  |   File "/usr/lib/python3.13/asyncio/runners.py", line 196, in run
+  |     return runner.run(main)
+  |            ~~~~~~~~~~^^^^^^
+  |   File "/usr/lib/python3.13/asyncio/runners.py", line 119, in run
+  |     return self._loop.run_until_complete(task)
+  |            ~~~~~~~~~~~~~~~~~~~~~~~~~~~~~^^^^^^
+  |   File "/usr/lib/python3.13/asyncio/base_events.py", line 726, in run_until_complete
+  |     return future.result()
+  |            ~~~~~~~~~~~~~^^
+  |   File "/app/t.py", line 12, in group
+  |     async with asyncio.TaskGroup() as g:
+  |                ~~~~~~~~~~~~~~~~~^^
+  |   File "/usr/lib/python3.13/asyncio/taskgroups.py", line 71, in __aexit__
+  |     return await self._aexit(et, exc)
+  |            ^^^^^^^^^^^^^^^^^^^^^^^^^^
+  |   File "/usr/lib/python3.13/asyncio/taskgroups.py", line 173, in _aexit
+  |     raise BaseExceptionGroup(
+  |     ...<2 lines>...
+  |     ) from None
+  | ExceptionGroup: unhandled errors in a TaskGroup (2 sub-exceptions)
+  +-+---------------- 1 ----------------
+    | Traceback (most recent call last):
+    |   File "/app/t.py", line 9, in miss
+    |     try: {}['k']
+    |          ~~^^^^^
+    | KeyError: 'k'
+    |
+    | During handling of the above exception, another exception occurred:
+    |
+    | Traceback (most recent call last):
+    |   File "/app/t.py", line 10, in miss
+    |     except KeyError: raise ConnectionResetError(104, 'reset')
+    |                      ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
+    | ConnectionResetError: [Errno 104] reset
+    +---------------- 2 ----------------
+    | Traceback (most recent call last):
+    |   File "/app/t.py", line 7, in reset
+    |     async def reset(): raise ConnectionResetError(104, 'reset')
+    |                        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^
+    | ConnectionResetError: [Errno 104] reset
+    +------------------------------------`,
+  },
+  {
+    name: 'Node: an assertion on a code',
+    severity: 'suspect',
+    error: 'AssertionError',
+    code: 1,
+    log: `node:assert:152
+  throw new AssertionError(obj);
+  ^
+
+AssertionError [ERR_ASSERTION]: Expected values to be strictly deep-equal:
++ actual - expected
+
+  {
++   code: 'expired'
+-   code: 'ok'
+  }
+
+    at [eval]:1:19
+    at runScriptInThisContext (node:internal/vm:219:10)
+    at node:internal/process/execution:451:12
+    at [eval]-wrapper:6:24
+    at runScriptInContext (node:internal/process/execution:449:60)
+    at evalFunction (node:internal/process/execution:283:30)
+    at evalTypeScript (node:internal/process/execution:295:3)
+    at node:internal/main/eval_string:71:3 {
+  generatedMessage: true,
+  code: 'ERR_ASSERTION',
+  actual: { code: 'expired' },
+  expected: { code: 'ok' },
+  operator: 'deepStrictEqual',
+  diff: 'simple'
+}
+
+Node.js v24.21.0`,
+  },
+  {
+    name: 'Node: a TypeError that is logged as JSON',
+    severity: 'error',
+    code: 1,
+    log: `{"level":60,"stack":"TypeError: Cannot read properties of null (reading 'a')\\n    at [eval]:1:10\\n    at runScriptInThisContext (node:internal/vm:219:10)\\n    at node:internal/process/execution:451:12\\n    at [eval]-wrapper:6:24\\n    at runScriptInContext (node:internal/process/execution:449:60)\\n    at evalFunction (node:internal/process/execution:283:30)\\n    at evalTypeScript (node:internal/process/execution:295:3)\\n    at node:internal/main/eval_string:71:3"}`,
+  },
+  {
+    name: 'Ruby: a NoMethodError with a cause',
+    severity: 'bug',
+    error: 'NoMethodError',
+    code: 1,
+    log: `x.rb:4:in \`rescue in <main>': undefined method \`foo' for nil:NilClass (NoMethodError)
+
+ nil.foo
+    ^^^^
+	from x.rb:1:in \`<main>'
+x.rb:2:in \`<main>': closed (IOError)`,
+  },
+  {
+    name: 'Ruby: an IOError after the error of a thread',
+    severity: 'exception',
+    error: 'IOError',
+    code: 1,
+    log: `#<Thread:0x00007f812124b8d8 y.rb:1 run> terminated with exception (report_on_exception is true):
+y.rb:1:in \`block in <main>': undefined method \`foo' for nil:NilClass (NoMethodError)
+
+Thread.new { nil.foo }
+                ^^^^
+y.rb:3:in \`<main>': closed (IOError)`,
+  },
+  {
+    name: '.NET: an IOException',
+    severity: 'exception',
+    error: 'IOException',
+    code: 134,
+    log: `Unhandled exception. System.IO.IOException: timed out
+   at Program.<Main>$(String[] args) in /app/p.cs:line 1`,
+  },
+  {
+    name: '.NET: a wrapped NullReferenceException',
+    severity: 'bug',
+    error: 'NullReferenceException',
+    code: 134,
+    log: `Unhandled exception. System.InvalidOperationException: apply failed
+ ---> System.NullReferenceException: Object reference not set to an instance of an object.
+   at Program.<Main>$(String[] args) in /app/p.cs:line 1
+   --- End of inner exception stack trace ---
+   at Program.<Main>$(String[] args) in /app/p.cs:line 1`,
+  },
+  {
+    name: 'C: a failed assertion',
+    severity: 'fatal',
+    code: 134,
+    log: `c: c.c:3: main: Assertion \`c==2' failed.`,
+  },
+  {
+    name: 'C: a double free',
+    severity: 'bug',
+    code: 134,
+    log: `free(): double free detected in tcache 2`,
+  },
+  {
+    name: 'Erlang: an undefined function',
+    severity: 'error',
+    code: 127,
+    log: `escript: exception error: undefined function gen_tcp:reconnect/1
+  in function  escript:run/2 (escript.erl:908)
+  in call from escript:start/1 (escript.erl:422)
+  in call from init:start_it/1
+  in call from init:start_em/1
+  in call from init:do_boot/3`,
+  },
+  {
+    name: 'Perl: an undefined function',
+    severity: 'error',
+    code: 255,
+    log: `Undefined subroutine &main::foo called at -e line 1.`,
+  },
+  {
+    name: 'Java: an exhausted pool',
+    severity: 'exception',
+    error: 'NoSuchElementException',
+    code: 1,
+    log: `Exception in thread "main" java.util.NoSuchElementException: Unable to validate object
+	at org.apache.commons.pool2.impl.GenericObjectPool.borrowObject(GenericObjectPool.java:347)
+	at Worker.main(Worker.java:34)`,
+  },
+  {
+    name: 'Rust: an index out of bounds',
+    severity: 'bug',
+    code: 101,
+    log: `thread 'main' (7) panicked at r.rs:1:74:
+index out of bounds: the len is 0 but the index is 1`,
   },
 ];

@@ -186,10 +186,14 @@ export class PodMember {
       emit({ type: 'reaction', ...reaction });
     const { containerID, exitCode } = findExit(this.#status) ?? {};
     if (exitCode === undefined || containerID === findExit(previous)?.containerID) return;
-    const event = assessExit(describeExit(node, exitCode, this.#logFile), {
-      restart: 'and was restarted by the kubelet',
-      spared: options.layout.spared.includes(node) && 'although it is spared',
-    });
+    const isPid1 = before.spec.shareProcessNamespace !== true;
+    const event = assessExit(
+      { ...describeExit(node, exitCode, this.#logFile), isPid1 },
+      {
+        restart: 'and was restarted by the kubelet',
+        spared: options.layout.spared.includes(node) && 'although it is spared',
+      },
+    );
     // The reactions already report an exit that a kill or a probe has caused.
     if (event.type === 'exit' || !this.#causes.has(containerID)) emit(event);
   }

@@ -2,7 +2,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { lastLines, NodeProcess, processState } from './node-process.ts';
+import { classifyExit } from '../exits/classify-exit.ts';
+import { lastLines, readExitLog, NodeProcess, processState } from './node-process.ts';
 import { findDescendants, MARKER_VARIABLE } from './process-tree.ts';
 
 const CHILD = 'setInterval(() => {}, 1000)';
@@ -112,4 +113,20 @@ test('the end of a log keeps the error that precedes a long stack trace', () => 
   const frame = '\tat com.example.raft.Log.append(Log.java:120)';
   writeFileSync(join(dir, 'log'), `started\n${error}\n${`${frame}\n`.repeat(1024)}`);
   expect(lastLines(join(dir, 'log'))).toEqual(['started', error, frame, frame, frame, frame]);
+});
+
+test.each([
+  [
+    'Python',
+    `Traceback (most recent call last):\r\n  File \u001B[35m"a.py"\u001B[0m, line 9, in <module>\r\n${'  File "a.py", line 2, in close\r\n    return reconnect()\r\n'.repeat(999)}\u001B[1;35mRecursionError\u001B[0m: too deep\r\n`,
+  ],
+  [
+    'Ruby',
+    `a.rb:1:in 'f': undefined method (NoMethodError)\n${"\tfrom a.rb:1:in 'g'\n".repeat(280)}`,
+  ],
+])('a long trace of %s still shows its programming error', (_, text) => {
+  const dir = mkdtempSync(join(tmpdir(), 'hermes-node-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  writeFileSync(join(dir, 'log'), text);
+  expect(classifyExit({ code: 1, signal: null, ...readExitLog(join(dir, 'log')) })).toBe('bug');
 });

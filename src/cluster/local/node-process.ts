@@ -7,9 +7,11 @@ import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { closeSync, fchownSync, fstatSync, mkdirSync, openSync, readSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { stripVTControlCharacters } from 'node:util';
 import type { NodeName } from '../../base/operation.ts';
 import type { Command, ProcessState } from '../driver.ts';
 import type { Exit } from '../exits/assess-exit.ts';
+import { shortenTraces } from '../exits/failure-reports.ts';
 import { runTool } from '../netns/tool.ts';
 import { guardMarks, spawnGroup } from '../watchdog.ts';
 import { sleep, waitUntil } from '../../base/timers.ts';
@@ -37,10 +39,8 @@ const MAX_SIGNAL_ROUNDS = 10;
 const TAIL_LINES = 20;
 const OUTPUT_LINES = 200;
 const TAIL_BYTES = 16_384;
-/** This holds the trace of a stack overflow in the JVM, which has 1,024 frames. */
-const SCANNED_BYTES = 262_144;
-/** Matches the first frames of a stack trace of the JVM, Node or .NET, and then the other ones. */
-const STACK_TRACE = /^((?:[ \t]+at .*\n){4})(?:[ \t]+at .*\n)+/gm;
+/** This holds the trace of a stack overflow in the JVM or in Python, which has about 1,000 frames. */
+const SCANNED_BYTES = 1_048_576;
 
 export class NodeProcess {
   readonly node: NodeName;
@@ -332,6 +332,11 @@ export function readExitLog(file: string, offset = 0): Pick<Exit, 'log' | 'outpu
   return { log: lastLines(file), output: lastLines(file, OUTPUT_LINES, offset) };
 }
 
+/** Removes the colors of a terminal, and the carriage returns before its newlines. */
+export function toPlainText(text: string): string {
+  return stripVTControlCharacters(text).replaceAll(/\r+$/gm, '');
+}
+
 /** Returns the last lines of a log without reading the whole file. Stack traces are shortened, so that their errors remain. */
 export function lastLines(file: string, count = TAIL_LINES, offset = 0): string[] {
   let log: number | undefined;
@@ -340,7 +345,7 @@ export function lastLines(file: string, count = TAIL_LINES, offset = 0): string[
     const { size } = fstatSync(log);
     const bytes = Buffer.alloc(Math.min(size - offset, SCANNED_BYTES));
     readSync(log, bytes, 0, bytes.length, size - bytes.length);
-    const text = bytes.toString('utf8').replaceAll(STACK_TRACE, '$1');
+    const text = shortenTraces(toPlainText(bytes.toString('utf8')));
     return text.slice(-TAIL_BYTES).trimEnd().split('\n').slice(-count);
   } catch {
     return [];

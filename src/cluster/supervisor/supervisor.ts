@@ -19,7 +19,7 @@ import { nameOfSpec, restoreTarget } from '../target/restore-target.ts';
 import type { TargetSecret, TargetSpec } from '../target/target-spec.ts';
 import { createHandler, createObjectHandler, type Methods, Rpc } from '../control/rpc.ts';
 import type { Driver, DriverEvent } from '../driver.ts';
-import { isDeclared } from '../exits/declared-exits.ts';
+import { matchDeclared } from '../exits/declared-exits.ts';
 import { type ExitEvent, assessExit } from '../exits/assess-exit.ts';
 import { removeClusterDirectory } from '../state/data-directory.ts';
 import { FILES } from '../state/state-directory.ts';
@@ -105,12 +105,12 @@ export class Supervisor {
   #reviewExit(exit: ExitEvent): ExitEvent {
     const { node } = exit;
     // A node that exits before the cluster is up has failed to start, whatever the target declares.
-    const isDesigned = this.#startupMs !== undefined && isDeclared(exit, this.#config.mayExit);
-    const declared = isDesigned && 'as its target declares';
-    if (exit.type === 'excused-exit') return assessExit(exit, { declared });
+    const declared = this.#startupMs === undefined ? {} : matchDeclared(exit, this.#config.mayExit);
+    if (exit.type === 'excused-exit') return assessExit(exit, declared);
+    const isDesigned = assessExit(exit, declared).type === 'excused-exit';
     const isOverdue = this.#programFaults.exited(node);
     const disk = isOverdue && 'before its disk fault could be healed';
-    const assessed = assessExit(exit, { declared, disk });
+    const assessed = assessExit(exit, { ...declared, disk });
     if (isOverdue && assessed.type === 'excused-exit') return assessed;
     const reviewed = this.#members.reviewExit(assessed);
     if (isDesigned && !reviewed.circumstances?.membership) this.#restart(node).catch(() => {});

@@ -83,8 +83,8 @@ export class Disturbances {
     const text = cause && `during ${cause.text}, and was restarted`;
     const added: Circumstances = cause?.isDelay ? { delay: text } : { dependency: text };
     // The declaration is no reason for an exit by itself.
-    const declared = this.mayExit.includes(exit.node) && (text ?? exit.circumstances?.restart);
-    return assessExit(exit, { ...added, declared });
+    const listed = this.mayExit.includes(exit.node) && (text ?? exit.circumstances?.restart);
+    return assessExit(exit, { ...added, listed });
   }
 
   isTarget(service: NodeName): boolean {

@@ -105,7 +105,8 @@ test('a restart policy does not excuse an exit during a delay', async () => {
 
 test.each<[string, string[], number, object]>([
   ['TypeError: x is not a function', [], 0, { type: 'exit' }],
-  ['TypeError: x is not a function', ['api'], 1, { effect: 'note' }],
+  ['TypeError: x is not a function', ['api'], 0, { type: 'exit' }],
+  ['Error: read ECONNRESET', ['api'], 1, { effect: 'note' }],
   ['Error: read ECONNRESET', [], 1, { effect: 'weak' }],
 ])(
   '"%s" during the restart of a dependency, with mayExit %j',

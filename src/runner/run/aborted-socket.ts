@@ -5,7 +5,7 @@
 import type { Anomaly } from '../../checkers/verdict.ts';
 import { getEffect } from '../../cluster/exits/assess-exit.ts';
 import { classifyExit } from '../../cluster/exits/classify-exit.ts';
-import { isDeclared } from '../../cluster/exits/declared-exits.ts';
+import { matchDeclared } from '../../cluster/exits/declared-exits.ts';
 import type { Doubt } from '../obligations/finding.ts';
 import type { RunFacts } from './run-facts.ts';
 import type { TimedExit } from './run-record.ts';
@@ -43,5 +43,5 @@ function reportsAbort({ type, why, detail }: Anomaly, crashes: readonly TimedExi
   }
   // An uncaught exception may name the error only as one of its causes.
   const report = classifyExit(exit) === 'exception' ? output : [];
-  return isDeclared(exit, [ABORT]) || [why, ...report].some(isAbort);
+  return Boolean(matchDeclared(exit, [ABORT]).declared) || [why, ...report].some(isAbort);
 }

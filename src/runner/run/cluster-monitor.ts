@@ -93,8 +93,7 @@ export class ClusterMonitor {
     if (event.type === 'gone') this.#supervisorExit = { ...event, timeNs };
     if (event.type === 'broken') this.#broken = { ...event, timeNs };
     if (event.type === 'gone' || event.type === 'broken') run.giveUp();
-    if (event.type === 'excused-exit') this.excusedExits.push({ ...event, timeNs });
-    if (event.type === 'exit') this.#recordExit(event, timeNs);
+    if (event.type === 'exit' || event.type === 'excused-exit') this.#recordExit(event, timeNs);
   }
 
   recordStatus(node: NodeName, status: NodeStatus | undefined): void {

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Verdict } from '../../checkers/verdict.ts';
-import { beyondPromise, excuseDamagedNodes } from './damaged-nodes.ts';
+import { beyondPromise, excuseDamagedNodes, findPanicExcuses } from './damaged-nodes.ts';
 import type { RunFacts } from './run-facts.ts';
 import type { RunRecord } from './run-record.ts';
 
@@ -14,7 +14,14 @@ const INVALID: Verdict = {
 
 function record(bitten: boolean, rest: object = {}): RunRecord {
   const faults = [{ fault: { kind: 'corrupt' }, nodes: ['n2'], startNs: 5, bitten }];
-  return { faults, notRecovered: [], notServed: [], notes: [], ...rest } as unknown as RunRecord;
+  return {
+    faults,
+    crashes: [],
+    notRecovered: [],
+    notServed: [],
+    notes: [],
+    ...rest,
+  } as unknown as RunRecord;
 }
 
 const excuse = (run: RunRecord, verdict: Verdict = INVALID) =>
@@ -36,6 +43,27 @@ test('the excuse counts the crashes', () => {
 test('an anomaly stays invalid if nothing had been damaged yet', () => {
   expect(excuse(record(false))).toBeUndefined();
   expect(excuse(record(true, { violation: { timeNs: 4 } }))).toBeUndefined();
+});
+
+test('a programming error or a memory fault after file damage stays invalid', () => {
+  const crashes = [{ node: 'n2', code: null, signal: 'SIGSEGV', log: [] }];
+  expect(excuse(record(true, { crashes }))).toBeUndefined();
+  const panics = [{ excerpt: ['server process (PID 9) was terminated by signal 11'] }];
+  expect(excuse(record(true, { panics }))).toBeUndefined();
+});
+
+test('a disk error excuses the panic of the exit that it has caused', () => {
+  const exit = {
+    node: 'n1',
+    log: ['panic: no sync'],
+    effect: 'note',
+    circumstances: { disk: 'x' },
+  };
+  const { isExcused } = findPanicExcuses(record(false, { excusedExits: [exit] }), 'n1');
+  expect(['panic: no sync', 'panic: no leader'].map((line) => isExcused?.(line))).toEqual([
+    true,
+    false,
+  ]);
 });
 
 test('only damaged nodes may stop serving', () => {

@@ -4,8 +4,12 @@
  */
 import type { NodeName } from '../../base/operation.ts';
 import { isCrash } from '../../checkers/signature.ts';
+import { classifyExit } from '../../cluster/exits/classify-exit.ts';
+import { isBugPanic } from '../../cluster/exits/failure-reports.ts';
+import { getShapeSpec } from '../../nemesis/kinds.ts';
 import type { Doubt } from '../obligations/finding.ts';
 import type { FaultRecord } from './fault-record.ts';
+import type { PanicExcuses } from './panics.ts';
 import type { RunFacts } from './run-facts.ts';
 import type { RunRecord } from './run-record.ts';
 
@@ -14,8 +18,26 @@ function damagingFaults(faults: readonly FaultRecord[]): FaultRecord[] {
   return faults.filter(({ fault, bitten }) => fault.kind === 'corrupt' && bitten);
 }
 
-export function damagedNodes(faults: readonly FaultRecord[]): NodeName[] {
+function damagedNodes(faults: readonly FaultRecord[]): NodeName[] {
   return [...new Set(damagingFaults(faults).flatMap(({ nodes }) => nodes))];
+}
+
+/** A node may panic at any time after its files were damaged, and with the exit that a disk error has excused. */
+export function findPanicExcuses(
+  { faults, excusedExits = [] }: RunRecord,
+  node: NodeName,
+): PanicExcuses {
+  const isDamaged = damagedNodes(faults).includes(node);
+  const lastLines = excusedExits
+    .filter((exit) => exit.node === node && exit.effect === 'note' && exit.circumstances?.disk)
+    .flatMap(({ log, output = log }) => output);
+  return {
+    hadDiskError: faults.some(
+      ({ fault, nodes, startNs }) =>
+        startNs !== undefined && getShapeSpec(fault)?.mayCrash && nodes.includes(node),
+    ),
+    isExcused: (line) => isDamaged || lastLines.includes(line),
+  };
 }
 
 /** Removes the failures of damaged nodes from a run's record, and notes them instead. */
@@ -47,12 +69,17 @@ export function excuseDamagedNodes(run: RunRecord): RunRecord {
 export function beyondPromise({
   verdict,
   faults,
+  crashes,
+  panics = [],
   violation,
   trustsFiles,
 }: RunFacts): Doubt | undefined {
   const [first] = damagingFaults(faults);
   if (verdict.valid !== false || first === undefined || !trustsFiles) return undefined;
   if (violation !== undefined && violation.timeNs < (first.startNs ?? 0)) return undefined;
+  // No system needs a promise to be free of programming errors and memory faults.
+  if (crashes.some((exit) => classifyExit(exit) === 'bug')) return undefined;
+  if (panics.some(({ excerpt }) => isBugPanic(excerpt))) return undefined;
   const { anomalies } = verdict;
   const types = [...new Set(anomalies.map(({ type }) => type))];
   return {

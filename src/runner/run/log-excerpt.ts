@@ -8,11 +8,12 @@ import { redactLog } from '../../base/secrets.ts';
 import { truncate } from '../../base/truncate.ts';
 import { sortByTime } from '../../checkers/analyze/verdict-document.ts';
 import type { Anomaly, Verdict } from '../../checkers/verdict.ts';
+import { DEFAULT_PANIC_PATTERNS, FATAL_PATTERNS } from '../../cluster/exits/failure-reports.ts';
 import type { RunDirectory } from '../../history/store.ts';
 import type { History } from '../../history/event.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { LogTime } from './log-times.ts';
-import { DEFAULT_PANIC_PATTERNS, FATAL_PATTERNS, findPanic } from './panics.ts';
+import { findPanic } from './panics.ts';
 import { nodeLogs, readLines } from './run-logs.ts';
 
 export interface LogExcerpt {
@@ -103,7 +104,7 @@ async function findFatalLine(
   if (stored !== undefined) return stored ?? undefined;
   // The runs of earlier builds do not store the line.
   const patterns = [...DEFAULT_PANIC_PATTERNS, ...FATAL_PATTERNS];
-  return (await findPanic(node, readLines(file), patterns, false))?.line;
+  return (await findPanic(node, readLines(file), patterns))?.line;
 }
 
 /** Masks secrets before it truncates the line, because half of a secret would not be recognized. */

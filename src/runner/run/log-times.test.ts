@@ -16,7 +16,7 @@ import { type RunDirectory, runDirectory } from '../../history/store.ts';
 import type { Plan } from '../plan/plan.ts';
 import { readLogExcerpt } from './log-excerpt.ts';
 import { LogWatcher } from './log-times.ts';
-import { DEFAULT_PANIC_PATTERNS } from './panics.ts';
+import { DEFAULT_PANIC_PATTERNS } from '../../cluster/exits/failure-reports.ts';
 import { findPanics, redactLogs } from './run-logs.ts';
 
 const root = testDirectory();
@@ -121,7 +121,7 @@ test('a run without timestamps has no excerpt, and a symbolic link is not follow
 
 test('panics are found under any node name, but not in the log of the clients', async () => {
   for (const name of ['redis-master', 'clients']) write(name, 'ok\r\nWARNING: DATA RACE\r\n');
-  expect(await findPanics(directory.nodes, DEFAULT_PANIC_PATTERNS, [])).toEqual([
+  expect(await findPanics(directory.nodes, DEFAULT_PANIC_PATTERNS)).toEqual([
     { node: 'redis-master', line: 2, excerpt: ['WARNING: DATA RACE'] },
   ]);
 });
@@ -129,7 +129,7 @@ test('panics are found under any node name, but not in the log of the clients', 
 test('a fatal line counts only for a crashed node whose log has no panic', async () => {
   for (const name of ['n1', 'n2']) write(name, 'Segmentation fault\n');
   write('n3', 'Segmentation fault\npanic: later\n');
-  expect(await findPanics(directory.nodes, DEFAULT_PANIC_PATTERNS, [], ['n2', 'n3'])).toEqual([
+  expect(await findPanics(directory.nodes, DEFAULT_PANIC_PATTERNS, ['n2', 'n3'])).toEqual([
     { node: 'n2', line: 1, excerpt: ['Segmentation fault'], isFatalLine: true },
     { node: 'n3', line: 2, excerpt: ['panic: later'] },
   ]);
@@ -141,7 +141,7 @@ test('the excerpt of each crashed node has its fatal line, however long the stac
   for (const [node, line] of Object.entries(fatal))
     write(node, `${'serving\n'.repeat(5000)}${line}\n${'  a frame\n'.repeat(5000)}`);
   await watcher.save();
-  const panics = await findPanics(directory.nodes, DEFAULT_PANIC_PATTERNS, [], Object.keys(fatal));
+  const panics = await findPanics(directory.nodes, DEFAULT_PANIC_PATTERNS, Object.keys(fatal));
   const crashes = panics.map(({ node, line }) => ({
     type: 'crash',
     why: '',

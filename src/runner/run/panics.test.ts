@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import { DEFAULT_PANIC_PATTERNS, FATAL_PATTERNS, findPanic } from './panics.ts';
+import { DEFAULT_PANIC_PATTERNS, FATAL_PATTERNS } from '../../cluster/exits/failure-reports.ts';
+import { findPanic } from './panics.ts';
 
 const find = (log: string, hadDiskError = false) =>
-  findPanic('n1', log.split('\n'), DEFAULT_PANIC_PATTERNS, hadDiskError);
+  findPanic('n1', log.split('\n'), DEFAULT_PANIC_PATTERNS, { hadDiskError });
 
 test.each([
   'panic: runtime error: invalid memory address or nil pointer dereference',
-  'fatal error: concurrent map writes',
   'WARNING: DATA RACE',
   '=== REDIS BUG REPORT START: Cut & paste starting from here ===',
   "thread 'main' panicked at src/main.rs:2:5:",
@@ -108,6 +108,31 @@ test.each([
   '260101  0:00:00 [ERROR] mysqld got signal 11 ;',
 ])('%s explains a crash, but is no panic by itself', async (line) => {
   const log = ['Segmentation fault handler installed', line];
-  expect(await findPanic('n1', log, FATAL_PATTERNS, false)).toMatchObject({ line: 2 });
+  expect(await findPanic('n1', log, FATAL_PATTERNS)).toMatchObject({ line: 2 });
   expect(await find(line)).toBeUndefined();
+});
+
+test('only the stack of a goroutine makes a fatal error a panic', async () => {
+  const cli = 'fatal error: Could not connect to the endpoint URL\n';
+  expect(await find(`${cli}retrying`)).toBeUndefined();
+  expect(await find(`${cli}panic: no leader`)).toMatchObject({ line: 2 });
+  const go = 'fatal error: concurrent map writes\n\ngoroutine 7 [running]:';
+  expect(await find(cli + 'serving\n'.repeat(200) + go)).toMatchObject({ line: 202 });
+  expect(await findPanic('n1', [cli], [/^fatal error: /])).toMatchObject({ line: 1 });
+});
+
+test.each([
+  ['panic: bad checksum', false],
+  ['fatal error: fault\n[signal SIGBUS: bus error code=0x2]\n\ngoroutine 1 [running]:', false],
+  ['LOG:  server process (PID 9) was terminated by signal 6: Aborted', false],
+  ['LOG:  server process (PID 9) was terminated by signal 11: Segmentation fault', true],
+  ['panic: runtime error: invalid memory address or nil pointer dereference', true],
+  [`${REDIS_BANNER}\n7:M # Redis 7.0.15 crashed by signal: 11, si_code: 1`, true],
+  ['==7==ERROR: AddressSanitizer: heap-buffer-overflow', true],
+])('after damage or a disk error, %j counts: %s', async (log, counts) => {
+  const lines = ['write: input/output error', ...log.split('\n')];
+  for (const excuses of [{ hadDiskError: true }, { isExcused: () => true }])
+    expect((await findPanic('n1', lines, DEFAULT_PANIC_PATTERNS, excuses))?.line).toBe(
+      counts ? 2 : undefined,
+    );
 });

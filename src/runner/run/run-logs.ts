@@ -5,11 +5,12 @@ import type { NodeName } from '../../base/operation.ts';
 import { MASK, redact, redactLog } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
 import { compilePatterns } from '../../checkers/analyze/log-patterns.ts';
-import { lastLines } from '../../cluster/local/node-process.ts';
+import { DEFAULT_PANIC_PATTERNS, FATAL_PATTERNS } from '../../cluster/exits/failure-reports.ts';
+import { lastLines, toPlainText } from '../../cluster/local/node-process.ts';
 import { writeAtomically } from '../../history/write-atomically.ts';
 import type { PlanContext } from '../plan/plan-context.ts';
 import type { Plan } from '../plan/plan.ts';
-import { DEFAULT_PANIC_PATTERNS, FATAL_PATTERNS, findPanic, type Panic } from './panics.ts';
+import { findPanic, type Panic, type PanicExcuses } from './panics.ts';
 
 export const NEWLINE = 0x0a;
 /** The output of the `--client` programs is stored beside the nodes' logs. */
@@ -27,23 +28,25 @@ export function selectPanicPatterns(
 }
 
 /**
- * Returns the first panic of each node, or else the fatal line of one that has `crashed`. `diskErrors` lists the nodes
- * into which a disk error was injected, and `declared` the patterns of the exits that are by design.
+ * Returns the first panic of each node, or else the fatal line of one that has `crashed`. `declared` lists the patterns of the
+ * exits that are by design.
  */
 export async function findPanics(
   directory: string,
   patterns: readonly RegExp[],
-  diskErrors: readonly NodeName[],
   crashed: readonly NodeName[] = [],
   declared: readonly RegExp[] = [],
+  findExcuses?: (node: NodeName) => PanicExcuses,
 ): Promise<Panic[]> {
   if (patterns.length === 0) return [];
-  const clean = (line: string): string =>
-    declared.some((pattern) => line.search(pattern) >= 0) ? '' : line.replace(/\r$/, '');
+  const clean = (raw: string): string => {
+    const line = toPlainText(raw);
+    return declared.some((pattern) => line.search(pattern) >= 0) ? '' : line;
+  };
   const panics = await Promise.all(
     nodeLogs(directory).map(async ([node, file]) => {
       const search = (wanted: readonly RegExp[]): Promise<Panic | undefined> =>
-        findPanic(node, redactedLines(file, clean), wanted, diskErrors.includes(node));
+        findPanic(node, redactedLines(file, clean), wanted, findExcuses?.(node));
       const panic = await search(patterns);
       if (panic !== undefined || !crashed.includes(node)) return panic;
       const fatal = await search(FATAL_PATTERNS);
