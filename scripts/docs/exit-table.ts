@@ -24,7 +24,7 @@ const ROWS: Record<Circumstance, string> = {
   restart: 'a restart policy applies',
   completion: 'a Compose service completed',
   spared: 'the service is spared',
-  abort: 'it reports `ECONNABORTED` after a `disconnect`',
+  abort: '`disconnect` had just used `ss -K`',
   port: 'its port was taken',
   clock: 'its clock was moved',
   knobs: 'it was starting with [knobs](targets.md#knobs)',

@@ -13,7 +13,7 @@ export interface Word {
 /** Each entry has a line of spellings, a line with the definition, and an example. The entries are in alphabetical order. */
 const TEXT = `
 aborted-socket, ECONNABORTED
-This reason for an unknown verdict means that a process failed after it had logged ECONNABORTED. The disconnect fault causes that error where a network causes ECONNRESET. Handle both alike, or select other faults.
+This reason for an unknown verdict means that a process failed right after the disconnect fault had aborted its socket instead of resetting it. No network causes the resulting ECONNABORTED. Install Perl and load the kernel module ipt_REJECT, or select other faults.
 hermes fuzz --target etcd --nemesis partition,kill,pause
 
 ACK

@@ -336,6 +336,7 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
       const report = await inject({ id: 13, kind: 'disconnect', shape: 'links', links });
       expect(report).toMatchObject({ id: 13, bitten: true });
       expect(report.counters['connectionsReset']).toBeGreaterThan(0);
+      expect(report.counters).not.toHaveProperty('socketsAborted');
       await undo(13);
       await serves('n1');
     });

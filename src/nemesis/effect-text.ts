@@ -25,6 +25,7 @@ const COUNTER_LABELS: Readonly<Record<string, string>> = {
   bytesHeld: 'bytes held back',
   connectionsRefused: 'connections refused',
   connectionsReset: 'connections reset',
+  socketsAborted: 'sockets aborted instead',
   messagesLost: 'messages lost',
   messagesRepeated: 'messages repeated',
   messagesDelayed: 'messages delayed',

@@ -113,7 +113,7 @@ export class Lab implements FaultSite {
         if (this.stuck-- > 0) throw new Error('n2: iptables: resource temporarily unavailable');
         return { counters: { packets: 7 } };
       }),
-    reset: (links) => this.#note('reset', links.length / 2),
+    reset: (links) => this.#note('reset', { connectionsReset: links.length / 2 }),
   };
 
   readonly programs: FaultSite['programs'] = {

@@ -81,8 +81,8 @@ export interface LinkInjector {
    * almost certainly affected.
    */
   heal(id: number): Work<{ readonly counters: Counters; readonly certain?: boolean }>;
-  /** Resets the connections between the ends of the links and yields their number. */
-  reset(links: readonly Link[]): Work<number>;
+  /** Resets the connections between the ends of the links and counts them as `connectionsReset`. */
+  reset(links: readonly Link[]): Work<Counters>;
 }
 
 /** Injects clock and disk faults inside the nodes' processes. */

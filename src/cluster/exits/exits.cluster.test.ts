@@ -1,7 +1,7 @@
 /** Runs the built command on stores whose nodes exit. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
+import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { start } from '../../cli/start.case.ts';
 import { testDirectory } from '../../history/directory.case.ts';
 import { usePrivateStateDirectory } from '../lab.case.ts';
@@ -27,9 +27,21 @@ test('another exception makes the pass weak, and is quoted without its secret', 
     expect(readFileSync(join(dir, 'latest', file), 'utf8')).not.toContain('correct-horse');
 });
 
-test('a node that exits with the error of an aborted socket makes the run unknown', async () => {
-  const fault = { kind: 'disconnect', shape: 'one', links: [['n2', 'n1']] } as const;
-  expect(await changeMembers(dir, ['handles-resets'], fault)).toMatchObject({
+const DISCONNECT = { kind: 'disconnect', shape: 'one', links: [['n2', 'n1']] } as const;
+
+test('a node that only listens and handles the errors of a network survives a disconnect', async () => {
+  expect(await changeMembers(dir, ['handles-resets'], DISCONNECT)).toMatchObject({
+    valid: true,
+    faults: [{ bitten: true }],
+  });
+});
+
+test('without a working Perl, its exit makes the run unknown', async () => {
+  const tools = testDirectory();
+  writeFileSync(join(tools, 'perl'), '#!/bin/sh\nexit 127\n', { mode: 0o755 });
+  vi.stubEnv('PATH', `${tools}:${process.env['PATH']}`);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  expect(await changeMembers(dir, ['handles-resets'], DISCONNECT)).toMatchObject({
     valid: 'unknown',
     reason: 'aborted-socket',
     why: expect.stringMatching(/ECONNABORTED.*n2 exited unexpectedly/),

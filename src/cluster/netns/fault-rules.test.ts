@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { tmpdir } from 'node:os';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
-import { disconnect, FaultRules } from './fault-rules.ts';
+import { FaultRules } from './fault-rules.ts';
 import { insideNode } from './create-network.ts';
 import { FakeIptables } from './fake-iptables.case.ts';
 import { Machine } from '../local/machine.ts';
@@ -149,26 +149,6 @@ describe('fault rules', () => {
   });
 });
 
-test('resets connections once per node, matching every address of its peers', async () => {
-  writeFileSync(join(directory, 'says'), 'ESTAB 0 0 a b\nESTAB 0 0 c d\n');
-  expect(
-    await disconnect(
-      [
-        ['n1', 'n2'],
-        ['n1', 'n3'],
-        ['n2', 'n1'],
-      ],
-      netnsSite(),
-    ),
-  ).toBe(4);
-  expect(calls('ss -HKtn').toSorted()).toEqual([
-    expect.stringMatching(
-      /netns\/n1 -- ss -HKtn \( dst 10.219.7.102 or dst 10.219.7.2 or dst 10.219.7.103 or dst 10.219.7.3 \)$/,
-    ),
-    expect.stringMatching(/netns\/n2 -- ss -HKtn \( dst 10.219.7.101 or dst 10.219.7.1 \)$/),
-  ]);
-});
-
 describe('the network', () => {
   test('has its own namespaces, and a user namespace unless it is created by root', () => {
     expect(unshareCommand('root', ['x']).slice(0, 2)).toEqual(['unshare', '-nmpf']);
@@ -207,10 +187,4 @@ test('moves a fault to the new network of a node, and keeps its counters', async
   const [, counters] = await Promise.all([rules.reapply('n2'), rules.undo(1), rules.reapply('n2')]);
   expect(counters.packets).toBe(10);
   expect([...site.rules('n1'), ...site.rules('n2')]).toEqual([]);
-});
-
-test('resets no connection if the peer has no address', async () => {
-  const site = Object.assign(new FakeIptables(), { addresses: () => [] });
-  await disconnect([['n1', 'n2']], site);
-  expect(site.calls).toEqual([]);
 });

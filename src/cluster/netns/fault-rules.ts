@@ -24,6 +24,9 @@ export interface RuleCounters {
 }
 
 const SAVE = ['iptables-save', '-c', '-t', 'filter'];
+/** The id of the rules that exist only during one call. No fault has it. */
+const TEMPORARY_ID = -1;
+
 interface RuleFault {
   readonly links: readonly Link[];
   readonly effect: RuleEffect;
@@ -112,6 +115,23 @@ export class FaultRules {
     return { packets: sum('packets'), bytes: sum('bytes') };
   }
 
+  /** Keeps rules ahead of all others on a node while `work` runs. They are removed as soon as the node responds. */
+  applyDuring(
+    node: NodeName,
+    build: (id: number) => string[],
+    work: () => Promise<unknown>,
+  ): Promise<void> {
+    return this.#mutex.run(node, async () => {
+      getOrCreate(this.#abandoned, node, () => new Set<number>()).add(TEMPORARY_ID);
+      try {
+        await this.#restore(node, formatInstall(TEMPORARY_ID, build(TEMPORARY_ID)));
+        await work();
+      } finally {
+        await this.#removeAbandoned(node).catch(() => this.#rollbacks.schedule(node));
+      }
+    });
+  }
+
   /** Rebuilds the rules of the faults that involve a node with the current addresses. Returns whether there are any. */
   async reapply(changed: NodeName): Promise<boolean> {
     const updates = [...this.#active].flatMap(([id, fault]) => {
@@ -166,26 +186,4 @@ export class FaultRules {
   #restore(node: NodeName, input: string): Promise<string> {
     return this.#site.run(node, ['iptables-restore', '--noflush', '--wait', '5'], input);
   }
-}
-
-/**
- * Resets the TCP connections of the links, whichever side opened them, and returns their number. Without
- * `INET_DIAG_DESTROY` in the kernel, `ss` resets nothing. Throws `ToolError`.
- */
-export async function disconnect(links: readonly Link[], site: Site): Promise<number> {
-  const peers = new Map<NodeName, Set<string>>();
-  for (const [from, to] of links) {
-    const peerAddresses = getOrCreate(peers, from, () => new Set<string>());
-    for (const address of site.addresses(to)) peerAddresses.add(address);
-  }
-  const resetCounts = await Promise.all(
-    [...peers].map(async ([node, addresses]) => {
-      // Without a filter, every connection would be reset.
-      if (addresses.size === 0) return 0;
-      const filter = [...addresses].map((address) => `dst ${address}`).join(' or ');
-      const output = await site.run(node, ['ss', '-HKtn', `( ${filter} )`]);
-      return output.split('\n').filter((line) => line.trim() !== '').length;
-    }),
-  );
-  return resetCounts.reduce((sum, count) => sum + count, 0);
 }

@@ -20,14 +20,18 @@ function report(message: FromAgent): void {
 
 async function agent(address: string): Promise<void> {
   const watch = (socket: Socket, text: string): void => {
-    socket.on('error', () => {});
-    socket.on('close', () => report({ type: 'closed', text }));
+    let code = 'no error';
+    socket.on('error', (error: NodeJS.ErrnoException) => (code = String(error.code)));
+    socket.on('close', () => report({ type: 'closed', text: `${text}: ${code}` }));
   };
   const udp = createSocket('udp4');
   udp.on('message', (text) => report({ type: 'datagram', text: text.toString() }));
   await new Promise<void>((resolve) => udp.bind(LAB_PORT, address, resolve));
-  const tcp = createServer((socket) => watch(socket, `${socket.remoteAddress} at ${address}`));
-  await new Promise<void>((resolve) => tcp.listen(LAB_PORT, address, resolve));
+  const tcp = createServer((socket) =>
+    watch(socket, `${socket.remoteAddress?.replace('::ffff:', '')} at ${address}`),
+  );
+  // A wildcard listener is the hardest case for a reset: its addresses are mapped, and it holds the port of its peers too.
+  await new Promise<void>((resolve) => tcp.listen(LAB_PORT, resolve));
   process.on('message', (order: ToAgent) => {
     // Datagrams are sent sequentially, because bursts of loss are detected from their order.
     if (order.type === 'send') for (const text of order.texts) udp.send(text, LAB_PORT, order.to);

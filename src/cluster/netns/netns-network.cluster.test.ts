@@ -241,16 +241,23 @@ describe.skipIf(privilege === null).each(WAYS)(
       );
     });
 
-    test('resets only the connections of the given links, whichever side opened them', async () => {
-      await lab.connect('n1', NETNS.node('n2'));
-      await lab.connect('n2', NETNS.node('n1'));
-      await lab.connect('n1', NETNS.node('n3'));
-      expect(await lab.ask({ do: 'disconnect', links: [['n1', 'n2']] })).toBe(2);
-      const n1 = NETNS.node('n1');
-      const n2 = NETNS.node('n2');
-      const both = [`${n1} at ${n2}`, `${n1} to ${n2}`, `${n2} at ${n1}`, `${n2} to ${n1}`];
-      expect((await lab.closed(5)).toSorted()).toEqual(both);
-    });
+    test.each([false, true])(
+      'resets both ends of the idle connections of a link (partitioned: %s)',
+      async (isCut) => {
+        const n1 = NETNS.node('n1');
+        const n2 = NETNS.node('n2');
+        await lab.connect('n1', n2);
+        await lab.connect('n2', n1);
+        await lab.connect('n1', NETNS.node('n3'));
+        const links: Link[] = [['n1', 'n2']];
+        if (isCut) await lab.ask({ do: 'cut', id: 8, links: [...links, ['n2', 'n1']] });
+        expect(await lab.ask({ do: 'disconnect', links })).toEqual({ connectionsReset: 2 });
+        const ends = [`${n1} at ${n2}`, `${n1} to ${n2}`, `${n2} at ${n1}`, `${n2} to ${n1}`];
+        expect((await lab.closed(5)).toSorted()).toEqual(ends.map((end) => `${end}: ECONNRESET`));
+        await lab.ask({ do: 'undo', id: 8 });
+        expect(await lab.ask({ do: 'clean' })).toBe(true);
+      },
+    );
 
     test('rolls back a fault that cannot be applied on every node', async () => {
       const links: Link[] = [

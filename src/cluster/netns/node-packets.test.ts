@@ -133,10 +133,4 @@ describe('node packets', () => {
     expect([...site.calls, ...site.tc.lines].filter((line) => line.startsWith('n1'))).toEqual([]);
     expect(site.calls).toContain('n2: iptables-save -c -t filter');
   });
-
-  test('have their connections reset through the site', async () => {
-    const site = new FakeSite();
-    expect(await new NodePackets(site).disconnect(LINKS)).toBe(1);
-    expect(site.calls).toEqual(['n1: ss -HKtn ( dst 10.219.7.102 or dst 10.219.7.2 )']);
-  });
 });

@@ -10,8 +10,9 @@ import type { Link } from '../../nemesis/fault.ts';
 import type { PacketEffect } from '../../nemesis/link-effects.ts';
 import type { Counters } from '../../nemesis/fault-site.ts';
 import type { LinkShaping } from './shaping.ts';
-import { disconnect, FaultRules } from './fault-rules.ts';
+import { FaultRules } from './fault-rules.ts';
 import { LinkQueues } from './link-queues.ts';
+import { resetConnections } from './reset-connections.ts';
 import { isTransient, probeDuplication, probeNetem, probeRate } from './shaping-probes.ts';
 import type { Site } from './site.ts';
 
@@ -70,8 +71,8 @@ export class NodePackets {
     return this.#duplicating.delete(id) ? { packetsDuplicated: packets } : { packets, bytes };
   }
 
-  disconnect(links: readonly Link[]): Promise<number> {
-    return disconnect(this.#betweenStacks(links), this.#site);
+  disconnect(links: readonly Link[]): Promise<Counters> {
+    return resetConnections(this.#betweenStacks(links), this.#site, this.#rules);
   }
 
   /** Applies the active faults again after a node's network has changed. Returns whether any of them involves it. */

@@ -23,6 +23,13 @@ export interface Surroundings {
   readonly ports: readonly number[];
 }
 
+type Endpoint = readonly [address: string, port: string];
+
+export interface Socket {
+  readonly local: Endpoint;
+  readonly peer: Endpoint;
+}
+
 const chain = (id: number, hook: Hook): string => `HERMES-${id}-${hook}`;
 /** Only TCP hides a drop at the sender. For other protocols, `sendto` would fail with EPERM, which no network causes. */
 const SILENT_AT_SENDER = ' -p tcp';
@@ -74,6 +81,20 @@ export function buildIsolationRules(id: number, { addresses, ports }: Surroundin
     const drop = `${hook === 'OUTPUT' ? SILENT_AT_SENDER : ''} -j DROP`;
     return [...rules, drop].map((rule) => `-A ${chain(id, hook)}${rule}`);
   });
+}
+
+/**
+ * Returns the rules that answer the next segment of each socket with a reset. They spare resets, and the SYN of a new
+ * connection. What the node sends to itself in the name of a peer also passes the rules of a partition.
+ */
+export function buildResetRules(id: number, sockets: readonly Socket[]): string[] {
+  const match = (from: Endpoint, to: Endpoint): string =>
+    `-s ${from[0]} -d ${to[0]} -p tcp --sport ${from[1]} --dport ${to[1]}`;
+  return sockets.flatMap(({ local, peer }) => [
+    `-A ${chain(id, 'OUTPUT')} ${match(local, peer)} --tcp-flags SYN,RST NONE -j REJECT --reject-with tcp-reset`,
+    `-A ${chain(id, 'OUTPUT')} -o lo ${match(peer, local)} -j ACCEPT`,
+    `-A ${chain(id, 'INPUT')} -i lo ${match(peer, local)} -j ACCEPT`,
+  ]);
 }
 
 /**

@@ -82,9 +82,9 @@ export class LinkFaults {
     return result ?? { counters: {} };
   }
 
-  /** Resets the connections between the ends of the links and returns their number. */
-  async reset(links: readonly Link[]): Promise<number> {
-    if (this.#proxy !== undefined) return this.#proxy.disconnect(links);
+  /** Resets the connections between the ends of the links. */
+  async reset(links: readonly Link[]): Promise<Counters> {
+    if (this.#proxy !== undefined) return { connectionsReset: await this.#proxy.disconnect(links) };
     if (typeof this.#packets === 'string') throw new Error(NO_PROXY);
     return this.#packets.disconnect(links);
   }

@@ -39,12 +39,15 @@ const MODULES = [
   'xt_statistic',
   'xt_owner',
   'xt_TEE',
+  'ipt_REJECT',
   'sch_netem',
   'sch_htb',
   'sch_tbf',
   'sch_prio',
   'cls_u32',
 ];
+/** Newer kernels have no separate module for the checksum, and `disconnect` can abort sockets instead of resetting them. */
+const OPTIONAL_MODULES = ['crc32c_generic', 'ipt_REJECT'];
 const DECOMPRESSORS: Record<string, string> = { '.xz': 'xz', '.zst': 'zstd', '.gz': 'gzip' };
 
 const KERNEL_FIX =
@@ -131,8 +134,7 @@ export function readModules({ moduleDir, version }: Kernel, iptables = iptablesM
     if (seen.has(name)) return [];
     seen.add(name);
     const file = files.get(name);
-    // Newer kernels have no separate module for the checksum.
-    if (file === undefined && name === MODULES[0]) return [];
+    if (file === undefined && OPTIONAL_MODULES.includes(name)) return [];
     if (file === undefined)
       throw new UserError(`the kernel ${version} lacks the module ${name}.`, KERNEL_FIX);
     const path = join(moduleDir, file);

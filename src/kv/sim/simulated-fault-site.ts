@@ -80,7 +80,7 @@ function createLinks(network: FaultyNetwork): LinkInjector {
           throw new Error(`The simulator does not support the fault "${kind}:${shape}"`);
       }),
     heal: (id) => fromSync(() => ({ counters: network.undo(id) })),
-    reset: (links) => fromSync(() => network.disconnect(links)),
+    reset: (links) => fromSync(() => ({ connectionsReset: network.disconnect(links) })),
   };
 }
 

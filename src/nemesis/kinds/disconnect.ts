@@ -12,7 +12,7 @@ export const disconnect: FaultKindSpec = {
   proof: { connectionsReset: 1 },
   // There is nothing to heal, because the nodes reconnect on their own.
   *begin(active, { links }) {
-    active.counters['connectionsReset'] = yield* links.reset(active.fault.links);
+    Object.assign(active.counters, yield* links.reset(active.fault.links));
   },
   shapes: {
     one: {

@@ -273,63 +273,37 @@ test('the signature of a crash omits paths, because each run has its own directo
   });
 });
 
-describe('after disconnect', () => {
-  const faults = [record('disconnect', true)];
-  const ABORT = 'read: software caused connection abort';
+describe('after disconnect has aborted a socket', () => {
+  const faults = [{ ...record('disconnect', true), counters: { socketsAborted: 1 } }];
   const decideWith = (run: object, checked: Verdict = VALID) =>
     decideRunVerdict(checked, { ...quiet, faults, ...run }, strict).valid;
-  const later = Array.from({ length: 5 }, () => 'serving');
   const traceback = ['Traceback (most recent call last):', '  File "a.py", line 1, in <module>'];
 
   test.each<[string, Partial<TimedExit>, boolean | 'unknown']>([
-    ['the abort', { log: [ABORT] }, 'unknown'],
-    ["musl's message", { log: ['read: Connection aborted'] }, 'unknown'],
-    ['a signal after the abort', { code: null, signal: 'SIGABRT', log: [ABORT] }, 'unknown'],
-    [
-      'an exception that the abort caused',
-      { output: [ABORT, ...later, ...traceback, 'RuntimeError: lost the peer'] },
-      'unknown',
-    ],
-    ['a reset', { log: ['read: connection reset by peer'] }, false],
-    ["urllib3's reset", { log: ["('Connection aborted.', ConnectionResetError(104))"] }, false],
-    ["the end of Node's error", { log: ["  code: 'ECONNABORTED',", '}'] }, 'unknown'],
-    ['another error long after the abort', { output: [ABORT, ...later, 'boom'] }, false],
-    ['a programming error', { output: [ABORT, ...traceback, 'KeyError: 1'] }, false],
-    ['a segmentation fault', { code: null, signal: 'SIGSEGV', log: [ABORT, 'closing'] }, false],
+    ['any log', {}, 'unknown'],
+    ['an abort', { code: null, signal: 'SIGABRT' }, 'unknown'],
+    ['a long delay', { timeNs: 6e9 }, false],
+    ['a programming error', { output: [...traceback, 'KeyError: 1'] }, false],
+    ['a segmentation fault', { code: null, signal: 'SIGSEGV' }, false],
   ])('an exit with %s', (_, exit, valid) => {
     expect(decideWith({ crashes: [{ ...CRASH, ...exit }] })).toBe(valid);
   });
 
   test('the verdict counts the crash, so that a hunt or a replay cannot pass', () => {
-    const run = { ...quiet, faults, crashes: [{ ...CRASH, log: [ABORT] }] };
+    const run = { ...quiet, faults, crashes: [CRASH] };
     expect(decideRunVerdict(VALID, run, strict)).toMatchObject({ detail: { crashes: 1 } });
   });
 
-  test('a panic counts unless it names the abort', () => {
-    const panics = (error: string) => [{ node: 'n2', line: 1, excerpt: [`panic: ${error}`] }];
-    expect(decideWith({ panics: panics(ABORT) })).toBe('unknown');
-    expect(decideWith({ panics: panics(ABORT), crashes: [CRASH] })).toBe('unknown');
+  test('a panic without an exit counts unless it names the abort', () => {
+    const panics = (error: string) => [{ node: 'n2', line: 1, excerpt: ['panic: no peer', error] }];
+    expect(decideWith({ panics: panics('software caused connection abort') })).toBe('unknown');
     expect(decideWith({ panics: panics('bad index') })).toBe(false);
-    const crashes = [{ ...CRASH, log: [ABORT] }];
-    expect(decideWith({ panics: panics('bad index'), crashes })).toBe(false);
-    const uncaught = [{ ...CRASH, output: [...traceback, `OSError: ${ABORT}`] }];
-    expect(decideWith({ panics: panics('bad index'), crashes: uncaught })).toBe(false);
   });
 
-  test('a panic may name the abort as its cause', () => {
-    const panics = [{ node: 'n2', line: 1, excerpt: ['panic: no peer', 'Caused by:', ABORT] }];
-    expect(decideWith({ panics })).toBe('unknown');
-    expect(decideWith({ panics, crashes: [CRASH] })).toBe('unknown');
-    const assertion = [{ node: 'n2', line: 1, excerpt: ['java.lang.AssertionError'] }];
-    const crashes = [{ ...CRASH, output: [`Caused by: ${ABORT}`, ...later] }];
-    expect(decideWith({ panics: assertion, crashes })).toBe('unknown');
-  });
-
-  test('the abort excuses no violation, no other crash, and nothing without the fault', () => {
-    const crashes = [{ ...CRASH, log: [ABORT] }];
+  test('the abort excuses no violation, and a real reset excuses nothing', () => {
+    const crashes = [{ ...CRASH, log: ['ECONNABORTED'] }];
     expect(decideWith({ crashes }, INVALID)).toBe(false);
-    expect(decideWith({ crashes: [...crashes, { ...CRASH, node: 'n3' }] })).toBe(false);
-    expect(decideWith({ crashes, faults: [record('kill', true)] })).toBe(false);
+    expect(decideWith({ crashes, faults: [record('disconnect', true)] })).toBe(false);
   });
 });
 
@@ -340,7 +314,7 @@ test.each([
   ['the crash of a program whose timers are not distorted', VALID, CRASH.node, false, false],
 ])('the verdict on %s', (_, checked, node, distortsWaits, valid) => {
   const faults = [
-    { fault: { kind: 'clock' }, nodes: [node], startNs: 1 },
+    { fault: { kind: 'clock' }, nodes: [node], startNs: 1, counters: {} },
   ] as unknown as FaultRecord[];
   const run = { ...quiet, crashes: [CRASH], faults };
   expect(decideRunVerdict(checked, run, { allowMissingFaults: true, distortsWaits })).toMatchObject(

@@ -31,7 +31,7 @@ export async function machineRoot(extras: readonly TarEntry[] = []): Promise<Tar
   const programs = new Map<string, string>();
   const links = new Map<string, string>();
   for (const name of TOOLS) programs.set(`/usr/sbin/${name}`, resolveTool(name));
-  // Only the agent for Kubernetes needs Perl.
+  // The agent for Kubernetes needs Perl, and without it `disconnect` aborts sockets instead of resetting them.
   if (findTool('perl') !== undefined) programs.set('/usr/bin/perl', resolveTool('perl'));
   for (const name of IPTABLES) {
     const multicallBinary = resolveTool(name);
