@@ -1,5 +1,5 @@
 /** Starts real replicas with the wrong flags or directories, and abandons their commands. */
-import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
@@ -261,6 +261,29 @@ test.each(selectVariants(['raft', 'hermes', 'paxos', 'zab', 'craq']))(
     await stop(n1);
     await expectReply(replacement, 'SET other 1', 'OK');
     await expectReply(replacement, 'GET k', '1');
+  },
+);
+
+test.each(
+  selectVariants(
+    ['raft', 'paxos', 'zab'].flatMap((name) => [[name, 5000] as const, [name, 5] as const]),
+  ),
+)(
+  'a follower of %s that compacts every %i entries catches up after a restore from a backup',
+  async (protocol, compact) => {
+    const flags = `--protocol ${protocol} --time-scale 2 --option compact=${compact}`;
+    await using cluster = await startReplicas(3, flags.split(' '));
+    const { leader: id } = JSON.parse(await send(cluster.nodes[0]!, 'HERMES VIEW'));
+    const leader = cluster.nodes[id]!;
+    const [restored, other] = cluster.nodes.toSpliced(id, 1) as Three;
+    cpSync(restored.data, `${restored.data}.backup`, { recursive: true });
+    for (let i = 1; i <= 20; i++) await expectReply(leader, `SET k ${i}`, 'OK');
+    await expectReply(restored, 'GET k', '20');
+    await stop(restored);
+    await restored.restart(['--data', `${restored.data}.backup`]);
+    await expectReply(restored, 'GET k', '20');
+    await stop(other);
+    await expectReply(leader, 'SET k 21', 'OK');
   },
 );
 

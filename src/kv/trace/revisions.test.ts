@@ -33,6 +33,7 @@ const HASHES: Readonly<Record<string, readonly string[]>> = {
     '87f8dc2bbd11eee4',
     '87f8dc2bbd11eee4',
     '87f8dc2bbd11eee4',
+    '87f8dc2bbd11eee4',
   ],
   paxos: [
     'f627fe021880c61f',

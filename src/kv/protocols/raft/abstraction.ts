@@ -10,7 +10,11 @@ export const RAFT_ABSTRACTION: Abstraction<RaftState, RaftMessage> = {
    */
   normalize(s) {
     s.rounds = [];
-    for (const peer of s.peers.values()) Object.assign(peer, { heardUs: 0, flying: 0 });
+    for (const peer of s.peers.values()) {
+      Object.assign(peer, { heardUs: 0, flying: 0 });
+      // The explorer restores no backups.
+      delete peer.matchIncarnation;
+    }
     if (s.voteLsn > s.durableLsn || s.writing.length > 0) return;
     Object.assign(s, { voteLsn: 0, durableLsn: 0 });
   },

@@ -1,4 +1,5 @@
 /** The leader role: replicating entries and committing those that a majority stores (RF-8, RF-9, RF-12, RF-16). */
+import { nodeName } from '../../../base/node-name.ts';
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
 import { type LogEntry, hasCommittedEntryFrom, lastIndex, positionAt, termAt } from '../rsm/log.ts';
 import {
@@ -130,22 +131,37 @@ function recordResponse(s: RaftState, id: NodeId, term: number): Peer | undefine
 /** Handles an AppendEntries response, which reports either the match index or a conflict. */
 export function onAppendEntriesResponse(
   s: RaftState,
-  { id }: NodeRef,
+  from: NodeRef,
   m: AppendEntriesResponse,
 ): void {
+  const { id } = from;
   const peer = recordResponse(s, id, m.term);
   if (peer === undefined) return;
+  // Index 0 rejects a message of an earlier term, whose round must not confirm the reads of this one (RF-2).
+  const isStale = !m.ok && m.index === 0;
+  if (m.ok && m.index >= peer.match) peer.matchIncarnation = from.inc;
+  if (!m.ok && !isStale) forgetLostEntries(s, from, peer, m.index);
   const sentBefore = peer.next;
-  onAppendResult(peer, m, m.kind === 'APPENDED');
+  onAppendResult(peer, isStale ? { ...m, round: 0 } : m, m.kind === 'APPENDED');
   advanceCommit(s);
   if (s.peers.get(id) === peer) replicate(s, id, peer, undefined, sentBefore);
 }
 
+/** RF-11: a follower that was restored from a backup rejects entries that an earlier incarnation has acknowledged. */
+function forgetLostEntries(s: RaftState, { id, inc }: NodeRef, peer: Peer, index: number): void {
+  if (index > peer.match || (peer.matchIncarnation ?? inc) === inc) return;
+  // Until an entry of this term has matched, the follower may merely have skipped back over a conflicting term.
+  if (peer.match >= s.begin) s.out.event({ type: 'lost entries', detail: nodeName(id) });
+  peer.match = index - 1;
+}
+
 /** Handles a follower's acknowledgement of a snapshot chunk. */
-export function onSnapshotChunkAck(s: RaftState, { id }: NodeRef, m: SnapshotChunkAck): void {
+export function onSnapshotChunkAck(s: RaftState, { id, inc }: NodeRef, m: SnapshotChunkAck): void {
   const peer = recordResponse(s, id, m.term);
+  if (peer === undefined) return;
+  peer.matchIncarnation ??= inc;
   // Continue replication, which sends the next chunk if the snapshot is incomplete.
-  if (peer !== undefined && onChunkAck(peer, m) !== 'old') replicate(s, id, peer);
+  if (onChunkAck(peer, m) !== 'old') replicate(s, id, peer);
 }
 
 /** RF-12: commits the highest index that is durable on a majority, provided that its entry is from the current term. */

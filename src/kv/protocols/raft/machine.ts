@@ -72,7 +72,13 @@ export const raftMachine = logMachine<RaftState, RaftMessage, RaftRecord>({
     tallyVotes(s);
     advanceCommit(s);
   },
-  timers: { [ELECTION]: onElectionTimeout, [HEARTBEAT]: onHeartbeat },
+  timers: {
+    [ELECTION]: onElectionTimeout,
+    [HEARTBEAT](s) {
+      onHeartbeat(s);
+      if (s.role === 'leader') for (const id of s.members.learners) RECONFIGURATION.promote(s, id);
+    },
+  },
   settle(s) {
     settleChange(s);
     sendTimeoutNow(s);

@@ -101,8 +101,11 @@ export function leaderAnnotations(termName: string, idleRole: string) {
   return {
     notice({ type, detail }) {
       if (type === 'leads') return `became leader in ${termName} ${String(detail)}`;
+      if (type === 'lost entries')
+        return `${String(detail)} lacks entries that it has acknowledged, as after a restore from a backup`;
       return type === 'steps down' ? `stepped down in ${termName} ${String(detail)}` : undefined;
     },
+    isWarning: ({ type }) => type === 'lost entries',
     annotate(event) {
       const { type, detail } = event;
       if (type === 'leads')

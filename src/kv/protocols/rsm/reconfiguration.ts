@@ -1,7 +1,7 @@
 /**
  * Membership changes and leadership transfer. The affected node repeats its request until it has taken effect, and the
  * leader makes one change at a time. It proposes a change only on receiving a repetition, so a node cancels its request by
- * ceasing to repeat it.
+ * ceasing to repeat it. Only a join that has already added a learner is completed without a repetition.
  */
 import { nodeId, nodeName } from '../../../base/node-name.ts';
 import type { NodeId, NodeRef, Result } from '../../../base/operation.ts';
@@ -213,6 +213,8 @@ export class Reconfiguration<S extends ReconfigurableState> {
     const { who, life, number } = m;
     if (m.f === 'lead') return this.#rules.transferLeadership?.(s, who);
     if (isStaleRequest(s.members, m)) return;
+    const peer = s.peers.get(who);
+    if (peer !== undefined) peer.requestedUs = s.nowUs;
     const hasResponded = this.#trackResponses(s, m);
     if (!this.#rules.isSettled(s)) return;
     if (isSatisfied(s.members, m)) return notifyCompleted(s, m);
@@ -222,9 +224,8 @@ export class Reconfiguration<S extends ReconfigurableState> {
     if (untrackedNodes.length > 0) this.#rules.addPeers(s, untrackedNodes);
     if (m.f === 'join' && this.#rules.listsLearners === true && !isMember(s.members, who))
       return this.#addLearner(s, who, hasResponded);
-    const isLagging = (item: NodeId): boolean =>
-      !hasResponded(item) || (s.peers.get(item)?.match ?? 0) + MAX_LEARNER_LAG < s.commit;
-    if (targetVoters.length === 0 || addedVoters.some(isLagging)) return;
+    const isReady = (item: NodeId): boolean => hasResponded(item) && hasCaughtUp(s, item);
+    if (targetVoters.length === 0 || !addedVoters.every(isReady)) return;
     const members = nextConfiguration(s.members, targetVoters, m.f === 'leave' ? [who] : []);
     // Without a live majority of the new configuration, the change could neither commit nor be undone.
     if (!isMajority(members, hasResponded)) return;
@@ -235,12 +236,31 @@ export class Reconfiguration<S extends ReconfigurableState> {
     this.#rules.change(s, { ...members, wishes: completedRequests, epoch: members.epoch + 1 });
   }
 
+  /**
+   * RF-20: completes the join of a learner that has caught up, but whose request has ended with its client or a restart. It
+   * waits until each voter responds or is replaced, because no client would learn that a dead one still counts.
+   */
+  promote(s: S, who: NodeId): void {
+    const sinceRequestUs = s.nowUs - (s.peers.get(who)?.requestedUs ?? -Infinity);
+    if (sinceRequestUs < s.config.timing.electionUs) return;
+    const request = s.arrivals.find((item) => item.who === who) ?? { who, life: 0, number: 0 };
+    const hasResponded = this.#trackResponses(s, request);
+    const voters = requestedVoters(s, { f: 'join', who, ids: [] });
+    if (!this.#rules.isSettled(s) || !hasCaughtUp(s, who) || !voters.every(hasResponded)) return;
+    const members = nextConfiguration(s.members, voters, []);
+    this.#rules.change(s, { ...members, epoch: members.epoch + 1 });
+  }
+
   #addLearner(s: S, id: NodeId, hasResponded: (id: NodeId) => boolean): void {
     const { members } = s;
     if (!isMajority(members, hasResponded)) return;
     const learners = sortedUnique([...members.learners, id]);
     this.#rules.change(s, { ...members, learners, epoch: members.epoch + 1 });
   }
+}
+
+function hasCaughtUp(s: ReconfigurableState, id: NodeId): boolean {
+  return (s.peers.get(id)?.match ?? 0) + MAX_LEARNER_LAG >= s.commit;
 }
 
 function refuse(reason: string): Result {
@@ -293,7 +313,11 @@ export function servingState(s: ReconfigurableState, members: Members): MachineS
 
 /** Returns the error with which the node rejects requests, or undefined if it accepts them. */
 export function unavailableError(s: ReconfigurableState, members: Members): Result | undefined {
-  return isRemoved(s, members) ? failure('NOTMEMBER', 'this replica is no member') : undefined;
+  const { self } = s.config;
+  if (isRemoved(s, members)) return failure('NOTMEMBER', 'this replica is no member');
+  // The reply to JOIN may precede the news that the promotion is committed.
+  if (isVoter(members, self) || isVoter(s.members, self)) return undefined;
+  return failure('NOTSERVING', 'this replica is a learner, and serves once it has joined');
 }
 
 function notifyCompleted(s: ReconfigurableState, { who, life, number }: ChangeRequestId): void {
@@ -318,7 +342,7 @@ function isSatisfied(members: Members, { f, who, ids }: ChangeRequest): boolean 
 /** Returns the requested set of voters. A joining node replaces voters that have long been unresponsive. */
 function requestedVoters(
   s: ReconfigurableState,
-  { f, who, ids }: ChangeRequest,
+  { f, who, ids }: Pick<ChangeRequest, 'f' | 'who' | 'ids'>,
 ): readonly NodeId[] {
   if (f === 'members') return ids;
   const others = s.members.voters.filter((item) => item !== who);

@@ -40,10 +40,14 @@ export interface Peer {
   next: number;
   /** The highest index that is known to be durable on the follower and to match the leader's log. */
   match: number;
+  /** The incarnation of the follower that acknowledged `match`. Only Raft needs it. */
+  matchIncarnation?: number;
   /** The latest heartbeat round that the follower has acknowledged. */
   round: number;
   /** The time of the follower's last response, in µs. */
   heardUs: number;
+  /** The time of the follower's last membership request, in µs. */
+  requestedUs?: number;
   /** The number of unacknowledged append messages. */
   flying: number;
   /** The snapshot that is being sent to the follower because the entries that it needs were compacted. */
