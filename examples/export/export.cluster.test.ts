@@ -5,6 +5,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import {
+  Connection,
   eventually,
   pause,
   startReplicas,
@@ -71,6 +72,22 @@ test('keys of all types survive an export, a full restart and a repeated load', 
   await expect(runDocumented(EXPORT, n1, file)).rejects.toThrow('The export failed');
   expect(readdirSync(dirname(file))).toEqual(['keys.resp']);
   expect(readFileSync(file, 'latin1')).toBe(contents);
+});
+
+test('a list is exported as it was at one time, while a client pops its head', async () => {
+  await using cluster = await startReplicas(1, ['--time-scale', '4']);
+  const node = cluster.nodes[0]!;
+  const file = createFilePath();
+  await execute(node, [['RPUSH', 'jobs', ...range(50_000, (i) => `job${i}`)]]);
+  await using consumer = await Connection.open(node.port);
+  let isExporting = true;
+  const exported = runDocumented(EXPORT, node, file).finally(() => (isExporting = false));
+  while (isExporting) await Promise.all([consumer.command('LPOP jobs'), pause(1)]);
+  await exported;
+  const jobs = readFileSync(file, 'latin1').match(/job\d+/g) ?? [];
+  const popped = 50_000 - jobs.length;
+  expect(popped).toBeGreaterThan(0);
+  expect(jobs.filter((job, i) => job !== `job${popped + i}`).slice(0, 3)).toEqual([]);
 });
 
 test('an export outlasts a lost lease and a restart of its replica', async () => {

@@ -1,6 +1,6 @@
 /**
- * Saves all keys of the built-in store as Redis commands, which `redis-cli --pipe` loads. The file is no snapshot while
- * clients write. See docs/store/replica.md.
+ * Saves all keys of the built-in store as Redis commands, which `redis-cli --pipe` loads. Each key is read atomically, but
+ * at a different time. See docs/store/replica.md.
  *
  *     npx node examples/export/export.ts 127.0.0.1:7401 keys.resp
  */
@@ -14,8 +14,6 @@ import { Redis, ReplyError } from 'ioredis';
 type Command = readonly string[];
 
 const PAGE_KEYS = 200;
-/** A reply with a million elements would stall the replica for long enough to be evicted. */
-const PAGE_ELEMENTS = 10_000;
 const MAX_BATCH_BYTES = 4 * 1024 * 1024;
 const MAX_BATCH_ELEMENTS = 1000;
 /** A replica limits the product of a command's new members and the collection's size, to five million for a hash. */
@@ -26,6 +24,9 @@ const ELEMENT_BYTES = 10;
 const TRANSIENT_ERROR = /^(?:NOTSERVING|NOTMEMBER|OVERLOAD|EXPIRED|UNKNOWN|ABORTED)\b/;
 const RETRY_DELAY_MS = 200;
 const MAX_SCANS = 3;
+/** In the reply to `DUMP`, a collection has this prefix, the index of its type, a count of four bytes, and its entries. */
+const COLLECTION_PREFIX = '\xf8=\xb1\t\xe2^\x87\x1c\xcbp\x05\x9aG\xee\xa3';
+const COLLECTION_TYPES = ['list', 'set', 'hash', 'zset', 'stream'];
 
 const [address, path, retrySeconds = '30'] = process.argv.slice(2);
 const retryLimitMs = 1000 * Number(retrySeconds);
@@ -104,8 +105,10 @@ async function exportKey(key: string): Promise<Command[]> {
   } catch (error) {
     if (!(error as Error).message.startsWith('WRONGTYPE')) throw error;
   }
-  const commands = await exportCollection(key, await call<string>('TYPE', key));
-  return commands.length === 0 ? [] : [['DEL', key], ...commands];
+  // Pages would miss elements that move, and one reply with a million elements would get the replica evicted.
+  const dump = await call<string | null>('DUMP', key);
+  if (dump?.startsWith(COLLECTION_PREFIX) !== true) return writeString(key, dump);
+  return [['DEL', key], ...writeCollection(key, dump)];
 }
 
 /** A string can be longer than one argument. */
@@ -120,55 +123,56 @@ function writeString(key: string, value: string | null): Command[] {
   ];
 }
 
-async function exportCollection(key: string, type: string): Promise<Command[]> {
-  switch (type) {
+function writeCollection(key: string, dump: string): Command[] {
+  const entries = parseEntries(dump);
+  switch (COLLECTION_TYPES[dump.charCodeAt(COLLECTION_PREFIX.length)]) {
     case 'list':
-      return toBatches('RPUSH', key, await readRanks('LRANGE', key, 1));
+      return toBatches('RPUSH', key, split(entries, 1));
     case 'set':
-      return toBatches('SADD', key, split(await call('SMEMBERS', key), 1));
+      return toBatches('SADD', key, split(entries, 1));
     case 'hash':
-      return toBatches('HSET', key, split(await call('HGETALL', key), 2));
-    case 'zset': {
-      const pairs = await readRanks('ZRANGE', key, 2, 'WITHSCORES');
-      return toBatches(
-        'ZADD',
-        key,
-        pairs.map((pair) => pair.toReversed()),
-      );
-    }
-    case 'stream': {
-      const items = await readAll<[string, string[]]>((read) =>
-        call('XRANGE', key, `(${read.at(-1)?.[0] ?? '0-0'}`, '+', 'COUNT', String(PAGE_ELEMENTS)),
-      );
-      return items.map(([id, fields]) => ['XADD', key, id, ...fields]);
-    }
-    case 'none':
-      return [];
+      return toBatches('HSET', key, split(entries, 2));
+    case 'zset':
+      return toBatches('ZADD', key, split(entries, 2).map(parseScoredMember));
+    case 'stream':
+      return entries.map((entry) => ['XADD', key, ...parseStreamItem(entry)]);
     default:
-      throw new Error(`the type of the key ${JSON.stringify(key)} has changed to ${type}`);
+      throw new Error(`the key ${JSON.stringify(key)} has an unknown type`);
   }
 }
 
-/** Reads the elements of a list or a sorted set, each of which has `width` strings. */
-function readRanks(
-  name: string,
-  key: string,
-  width: number,
-  ...options: string[]
-): Promise<string[][]> {
-  return readAll(async ({ length }) => {
-    const last = length + PAGE_ELEMENTS - 1;
-    return split(await call(name, key, String(length), String(last), ...options), width);
-  });
+/** Each entry lies between two copies of its length, which is one byte, or 255 and four more bytes. */
+function parseEntries(dump: string): string[] {
+  const bytes = Buffer.from(dump, 'latin1');
+  const entries: string[] = [];
+  for (let at = COLLECTION_PREFIX.length + 5; at < bytes.length;) {
+    const isLong = bytes[at] === 255;
+    const length = isLong ? bytes.readUInt32LE(at + 1) : bytes.readUInt8(at);
+    const margin = isLong ? 5 : 1;
+    entries.push(dump.slice(at + margin, at + margin + length));
+    at += length + 2 * margin;
+  }
+  return entries;
 }
 
-async function readAll<T>(readNext: (read: readonly T[]) => Promise<T[]>): Promise<T[]> {
-  const elements: T[] = [];
-  for (;;) {
-    const page = await readNext(elements);
-    elements.push(...page);
-    if (page.length < PAGE_ELEMENTS) return elements;
+function parseScoredMember([member = '', bytes = '']: readonly string[]): string[] {
+  const score = Buffer.from(bytes, 'latin1').readDoubleLE();
+  return [String(score).replace('Infinity', 'inf'), member];
+}
+
+/** An item has the two parts of its ID, and then each field and value behind its length. All numbers are LEB128. */
+function parseStreamItem(entry: string): string[] {
+  let at = 0;
+  const readNumber = (): number => {
+    const byte = entry.charCodeAt(at++);
+    return byte >= 128 ? byte - 128 + 128 * readNumber() : byte;
+  };
+  const args = [`${readNumber()}-${readNumber()}`];
+  while (at < entry.length) {
+    const length = readNumber();
+    args.push(entry.slice(at, (at += length)));
   }
+  return args;
 }
 
 /** Distributes the elements of a collection over commands that stay within the limits of a replica. */

@@ -96,6 +96,9 @@ export function asEditReply(name: string, packedEdit: Bytes): WriteResult {
 }
 
 export const asLength = fromString((w, value) => writeInteger(w, value?.length ?? 0));
+export const asDump = fromValue((w, value, version) =>
+  value === null ? writeNull(w, version) : writeBulk(w, value),
+);
 export const asType = fromValue((w, value) =>
   writeSimple(w, value === null ? 'none' : (readKind(value) ?? 'string')),
 );

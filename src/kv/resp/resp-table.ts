@@ -52,6 +52,7 @@ const ROWS: readonly CommandInfo[] = [
       'Returns -1 because keys never expire, or -2 if the key does not exist.',
     ],
     ['pttl', 2, 'readonly fast', 'Returns the same as TTL.'],
+    ['dump', 2, 'readonly', 'Returns the value of a key of any type, in the format of this store.'],
     ['scan', -2, 'readonly', 'Iterates over the keys, with MATCH, COUNT and TYPE.', NO_KEYS],
   ]),
   ...commands('string', ONE_KEY, [

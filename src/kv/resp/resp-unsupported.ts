@@ -43,7 +43,7 @@ const REASONS: readonly (readonly [why: string, names: string])[] = [
   ['internal value encodings are not exposed: use GET and SET', 'object memory'],
   [
     'there is no RDB or AOF format; with the protocols hermes and craq, examples/export/export.ts saves all keys for redis-cli --pipe (see docs/store/replica.md)',
-    'save bgsave bgrewriteaof lastsave dump restore migrate',
+    'save bgsave bgrewriteaof lastsave restore migrate',
   ],
   [
     'to empty the store, run hermes cluster reset or, for replicas that you started manually, stop all and start them with --bootstrap, empty data directories and a new --cluster name',
