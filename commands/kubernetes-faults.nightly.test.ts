@@ -270,6 +270,30 @@ describe.skipIf(problem !== undefined)(`Kubernetes${SKIPPED}`, { timeout: 600_00
     );
   });
 
+  test('disconnect resets an idle connection through a Service at both ends', async () => {
+    const script = `const watch = (socket) => socket.on('error', ({ code }) => console.log('peer:', code));
+    const dial = () => watch(net.connect(81, process.env.FIRST_SERVICE_HOST)).on('close', () => setTimeout(dial, 500));
+    if (os.hostname() === 'db-0') net.createServer(watch).listen(81); else dial();`;
+    const sidecar = {
+      name: 'sidecar',
+      image: DEFAULT_AGENT_IMAGE,
+      command: [INSIDE.node, '-e', script],
+    };
+    const service = `kind: Service, metadata: { name: first }, spec: { selector: { statefulset.kubernetes.io/pod-name: db-0 }, ports: [{ port: 81 }] }`;
+    const links = [['db-0', 'db-1']] as const;
+    const nemesis = writeNemesis(dir, [{ kind: 'disconnect', atNs: 5e9, forNs: 3e9, links }]);
+    const { faults, files } = await fuzz(
+      dir,
+      `--address redis://db-0 --nemesis ${nemesis}`,
+      withObject(service, '') + toStatefulSet(2, [REDIS, sidecar]),
+    );
+    expect(faults.map(({ counters }) => counters)).toEqual([{ connectionsReset: 1 }]);
+    for (const pod of ['db-0', 'db-1'])
+      expect(readFileSync(join(files['dir'] ?? '', `nodes/${pod}.log`), 'utf8')).toContain(
+        'peer: ECONNRESET',
+      );
+  });
+
   test('faults on running pods stop when one stays unready', async () => {
     const container = {
       ...REDIS,

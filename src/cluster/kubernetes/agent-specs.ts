@@ -21,7 +21,11 @@ export function confine(...add: readonly string[]): object {
 }
 
 export const IDLE_AGENT: AgentSpec = { role: 'idle', securityContext: confine() };
-export const NETWORK_AGENT: AgentSpec = { role: 'network', securityContext: confine('NET_ADMIN') };
+/** To reset a connection, the agent binds to the port of its peer, which may be a privileged one. */
+export const NETWORK_AGENT: AgentSpec = {
+  role: 'network',
+  securityContext: confine('NET_ADMIN', 'NET_BIND_SERVICE'),
+};
 
 /** With `stdinOnce`, the agent's stdin closes as soon as hermes disconnects. */
 export function toContainer(name: string, image: string, { role, ...fields }: AgentSpec): object {

@@ -42,13 +42,20 @@ async function reset(hasPerl: boolean) {
 test('resets the client of a translated connection, but no other socket of a server', async () => {
   expect(await reset(true)).toEqual([
     { connectionsReset: 2 },
-    ['10.0.0.1:40000 10.96.0.9:80', '10.0.0.2:40003 10.0.0.1:80', '10.0.0.2:80 10.0.0.1:40000'],
+    [
+      'src 10.0.0.1:40000 and dst 10.96.0.9:80',
+      'src 10.0.0.2:40003 and dst 10.0.0.1:80',
+      'src 10.0.0.2:80 and dst 10.0.0.1:40000',
+    ],
   ]);
 });
 
 test('aborts the sockets that it cannot reset, and counts them', async () => {
   expect(await reset(false)).toEqual([
     { connectionsReset: 2, socketsAborted: 2 },
-    ['n1 aborts ( dst 10.0.0.2 )', 'n2 aborts ( dst 10.0.0.1 )'],
+    [
+      'n1 aborts ( src 10.0.0.1:40000 and dst 10.96.0.9:80 )',
+      'n2 aborts ( src 10.0.0.2:80 and dst 10.0.0.1:40000 ) or ( src 10.0.0.2:40003 and dst 10.0.0.1:80 )',
+    ],
   ]);
 });

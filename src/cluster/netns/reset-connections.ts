@@ -19,7 +19,7 @@ import type { Site } from './site.ts';
 const SEND_SYNS = String.raw`
 my ($INET, $NONBLOCKING_STREAM, $IP, $TRANSPARENT, $TCP, $REPAIR) = (2, 2049, 0, 19, 6, 19);
 while (<STDIN>) {
-  my ($local, $peer) = map { my @parts = split /[.:]/; pack 'S n C4 x8', $INET, pop @parts, @parts } split;
+  my ($local, $peer) = map { my @parts = split /[.:]/; pack 'S n C4 x8', $INET, pop @parts, @parts } /[\d.]+:\d+/g;
   socket(my $socket, $INET, $NONBLOCKING_STREAM, 0) or die $!;
   setsockopt($socket, $IP, $TRANSPARENT, 1) && setsockopt($socket, $TCP, $REPAIR, 1) or die $!;
   bind($socket, $peer) && setsockopt($socket, $TCP, $REPAIR, 0) && connect($socket, $local);
@@ -35,24 +35,22 @@ export async function resetConnections(
 ): Promise<Counters> {
   const ends = await Promise.all(
     [...new Set(links.flat())].map(async (node) => {
-      const others = links.flatMap((link) =>
-        link.includes(node) ? link.filter((each) => each !== node) : [],
-      );
-      const peers = [...new Set(others)].flatMap((other) => site.addresses(other));
+      const neighbors = links.filter((link) => link.includes(node)).flat();
+      const peers = neighbors.flatMap((other) => (other === node ? [] : site.addresses(other)));
       const all = await listSockets(site, node);
-      return { node, peers, all, direct: all.filter(({ peer }) => peers.includes(peer[0])) };
+      return { node, all, own: all.filter(({ peer }) => peers.includes(peer[0])) };
     }),
   );
-  const direct = ends.flatMap((end) => end.direct);
+  const direct = ends.flatMap((end) => end.own);
   const remote = new Set(direct.map(({ peer }) => peer.join(':')));
   const aborted = await Promise.all(
-    ends.map(({ node, peers, all, direct: own }) => {
+    ends.map(({ node, all, own }) => {
       // The client of a Kubernetes Service does not see its server's address. Unlike a server, it has its port to itself.
       const byPort = Map.groupBy(all, ({ local }) => local[1]);
       const translated = all.filter(
         ({ local }) => remote.has(local.join(':')) && byPort.get(local[1])?.length === 1,
       );
-      return resetSockets([...new Set([...own, ...translated])], { node, peers, site, rules });
+      return resetSockets(node, [...new Set([...own, ...translated])], site, rules);
     }),
   );
   const connections = new Set(
@@ -67,33 +65,27 @@ export async function resetConnections(
  * ECONNABORTED. Returns the number of those.
  */
 async function resetSockets(
+  node: NodeName,
   sockets: readonly Socket[],
-  {
-    node,
-    peers,
-    site,
-    rules,
-  }: { node: NodeName; peers: readonly string[]; site: Site; rules: FaultRules },
+  site: Site,
+  rules: FaultRules,
 ): Promise<number> {
   if (sockets.length === 0) return 0;
-  let open = sockets.map(formatSocket);
+  let open = sockets.map(formatFilter);
   const provoke = async (): Promise<boolean> => {
-    await site.run(node, ['perl', '-e', SEND_SYNS], open.join(''));
-    const remaining = new Set((await listSockets(site, node)).map(formatSocket));
+    await site.run(node, ['perl', '-e', SEND_SYNS], open.join('\n'));
+    const remaining = new Set((await listSockets(site, node)).map(formatFilter));
     open = open.filter((socket) => remaining.has(socket));
     return open.length === 0;
   };
-  await rules
-    .applyDuring(
-      node,
-      (id) => buildResetRules(id, sockets),
-      () => waitUntil(provoke, POLLING),
-    )
-    .catch(() => {});
-  // Without a filter, every connection would be aborted.
-  if (open.length === 0 || peers.length === 0) return 0;
-  const filter = peers.map((address) => `dst ${address}`).join(' or ');
-  const output = await site.run(node, ['ss', '-HKtn', `( ${filter} )`]);
+  const buildRules = (id: number): string[] => buildResetRules(id, sockets);
+  await rules.applyDuring(node, buildRules, () => waitUntil(provoke, POLLING)).catch(() => {});
+  if (open.length === 0) return 0;
+  const output = await site.run(node, [
+    'ss',
+    '-HKtn',
+    open.map((socket) => `( ${socket} )`).join(' or '),
+  ]);
   return output.split('\n').filter((line) => line.trim() !== '').length;
 }
 
@@ -110,6 +102,7 @@ async function listSockets(site: Site, node: NodeName): Promise<Socket[]> {
   );
 }
 
-function formatSocket({ local, peer }: Socket): string {
-  return `${local.join(':')} ${peer.join(':')}\n`;
+/** Selects one socket in the syntax of `ss`. */
+function formatFilter({ local, peer }: Socket): string {
+  return `src ${local.join(':')} and dst ${peer.join(':')}`;
 }
