@@ -53,6 +53,8 @@ export interface Op<V = Value> {
   readonly id?: number;
   /** Marks an operation of the final reads in the history, for checkers that treat those differently. */
   readonly final?: true;
+  /** Marks a final read on a node that has caught up with all updates. */
+  readonly current?: true;
   /** For a custom model, the operation's further fields in a file from another tool, such as `Input.Version`. */
   readonly fields?: Readonly<Record<string, unknown>>;
 }

@@ -57,6 +57,23 @@ export function requestedCheckers({ checks }: HistoryHeader): readonly string[] 
     : [...new Set([...names, 'divergent'])];
 }
 
+/** Returns whether the run that wrote this header reads its keys until their values are explained (`final-values.ts`). */
+export function repeatsFinalReads(header: HistoryHeader): boolean {
+  return header['repeatsFinalReads'] === true;
+}
+
+/** The session guarantees that a store satisfies even if it discards every second write. */
+const ORDER_CHECKERS: readonly string[] = [
+  'monotonic-reads',
+  'monotonic-writes',
+  'writes-follow-reads',
+];
+
+export function ignoresLostWrites(checkers: readonly string[]): boolean {
+  const guarantees = checkers.filter((name) => name !== 'stats' && name !== 'divergent');
+  return guarantees.length > 0 && guarantees.every((name) => ORDER_CHECKERS.includes(name));
+}
+
 /** Returns whether one of the checkers needs the operations as they were recorded, so that none may be normalized. */
 export function needsRawValues(checkers: readonly string[] = []): boolean {
   return checkers.some((name) => findProperty(name)?.rawValues);

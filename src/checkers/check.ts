@@ -10,8 +10,10 @@ import {
   CHECKER_NAMES,
   DEFAULT_CHECKERS,
   hasCustomChecks,
+  ignoresLostWrites,
   isCustomName,
   LINEARIZABLE_UPDATES,
+  repeatsFinalReads,
   requestedCheckers,
   usesModel,
 } from './check-names.ts';
@@ -19,6 +21,7 @@ import type { Checker } from './checker.ts';
 import { reportSkipped } from './custom-checks.ts';
 import { type LocateException, describeCrash, runCustomChecker } from './custom-code.ts';
 import { checkDivergence } from './divergence.ts';
+import { checkFinalValues, passBlindly } from './final-values.ts';
 import { type TransactionsRequest, checkTxnHistory } from './elle/check-transactions.ts';
 import { isTxnKind } from '../history/columnar/txns.ts';
 import type { LinearizableRequest } from './linearizable.ts';
@@ -147,11 +150,15 @@ function listBuiltInChecks(
   if (checkers.includes('linearizable') && !(isTransactional && checkers.includes('elle')))
     checks.push(() => checkInEitherScope(history, request));
   if (checkers.includes(LINEARIZABLE_UPDATES)) checks.push(() => checkUpdates(history, request));
+  if (checkers.includes(LINEARIZABLE_UPDATES) || repeatsFinalReads(history.header))
+    checks.push(() => checkFinalValues(history, request));
   for (const property of checkers.map(findProperty))
     if (property !== undefined)
       checks.push(() =>
         checkProperty(withPropertyOptions(history, request, checkers), property, request),
       );
+  if (ignoresLostWrites(checkers))
+    checks.push(() => passBlindly('only the order within each session was checked'));
   if (checkers.includes(ASSERTIONS)) checks.push(() => checkAssertions(history));
   if (history.observer !== undefined)
     checks.push(

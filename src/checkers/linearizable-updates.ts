@@ -61,7 +61,7 @@ function toUpdateAnomaly({ form: _, ...anomaly }: Anomaly): Anomaly {
 }
 
 /** Returns whether the event belongs to an operation that cannot change the state. */
-export function isRead({ f, value }: HistoryEvent): boolean {
+export function isRead({ f, value }: Pick<HistoryEvent, 'f' | 'value'>): boolean {
   if (f !== 'txn') return READS.has(f);
   const isMicroRead = (micro: Value): boolean =>
     Array.isArray(micro) && (micro[0] === 'r' || micro[0] === 'read');

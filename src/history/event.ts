@@ -38,6 +38,8 @@ export interface HistoryEvent<V = Value> {
   readonly id?: number;
   /** Marks a final read made after the network has recovered, like Maelstrom's `:final?`. */
   readonly final?: true;
+  /** Marks a final read at the deadline of a run, after every node has served a later write. It must reflect all updates. */
+  readonly current?: true;
   /**
    * On an invocation in a history that recorded only completions, the client that ran the operation. Such operations
    * all overlap in time, but those of one client ran sequentially, in the order of their invocations.

@@ -112,6 +112,7 @@ export class Recorder {
         value: copySorted(op.value),
         ...(op.id !== undefined && { id: op.id }),
         ...(op.final === true && { final: true }),
+        ...(op.current === true && { current: true }),
         time: this.#now(),
       },
       node,

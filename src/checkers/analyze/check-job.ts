@@ -3,7 +3,7 @@
  * other models are loaded lazily.
  */
 import { basename } from 'node:path';
-import { DEFAULT_CHECKERS, hasCustomChecks } from '../check-names.ts';
+import { DEFAULT_CHECKERS, hasCustomChecks, repeatsFinalReads } from '../check-names.ts';
 import type { CheckProgress } from '../linearizable.ts';
 import type { ColumnarHistory } from '../../history/columnar/columnar-history.ts';
 import { readEvents, readColumnar } from '../../history/read-columnar.ts';
@@ -99,6 +99,7 @@ async function checkTransactions(
   const { path, model, verdictOnly, timedOut } = job;
   const request = { ...job.request, consistencyModels: selectModels(job) };
   if (history.final.length > 0) decline('the transactions are followed by replica samples');
+  if (repeatsFinalReads(history.header)) decline('the run repeated its final reads');
   const { checkColumnarTxns } = await import('../elle/check-columnar-txns.ts');
   const startTime = performance.now();
   const verdict = checkColumnarTxns(txns, history.header, { ...request, verdictOnly });

@@ -5,6 +5,7 @@
  */
 import type { NodeName, Op, Outcome, Value } from '../../base/operation.ts';
 import { NOT_CONNECTED } from '../../base/outcomes.ts';
+import type { History } from '../../history/event.ts';
 import type { Recorder } from '../../history/recorder.ts';
 import type { Session, System } from '../../cluster/system.ts';
 
@@ -63,6 +64,10 @@ export function runFinalReads(
       if (running === 0) done(failedReads);
     }).start();
   });
+}
+
+export function findLastProcess({ events }: History): number {
+  return events.reduce((last, { process }) => Math.max(last, Number(process) || 0), 0);
 }
 
 class NodeReads {

@@ -92,6 +92,13 @@ export function needsReplicationWait({ checks }: Pick<HistoryHeader, 'checks'>):
   return Array.isArray(checks) && checks.includes('set') && !checks.includes('linearizable');
 }
 
+/** Whether a read may miss an acknowledged update without violating the checks, although a final read could show its loss. */
+function mayHideLoss({ checks, consistencyModels }: Checks, { model }: Workload): boolean {
+  if (checks?.includes(LINEARIZABLE_UPDATES) === true) return true;
+  const isStrict = consistencyModels?.includes('strict-serializable') ?? true;
+  return model === 'list-append' && !isStrict;
+}
+
 /** The weakest consistency models in which a read cannot observe part of a transfer. */
 const ATOMIC_READ_MODELS: readonly string[] = ['read-atomic', 'consistent-view', 'repeatable-read'];
 
@@ -115,6 +122,7 @@ export function buildHeader(
     ...checks,
     // Only the final reads wait for replication. A workload with its own final operations may not mark them.
     ...(needsReplicationWait(checks) && workload.final === undefined && { finalReads: true }),
+    ...(mayHideLoss(checks, workload) && { repeatsFinalReads: true }),
     ...given({ model: model && toHeaderName(model), initial: copySorted(initial), elementBytes }),
     ...workload.header,
     ...(allowsReadSkew(plan, workload) && { allowReadSkew: true }),

@@ -5,14 +5,17 @@
 import { joinList } from '../../base/format.ts';
 import type { NodeName, Op } from '../../base/operation.ts';
 import { hasFinalReads } from '../../checkers/properties/final-reads.ts';
+import { repeatsFinalReads } from '../../checkers/check-names.ts';
+import { isRead } from '../../checkers/linearizable-updates.ts';
 import type { Recorder } from '../../history/recorder.ts';
-import { runFinalReads, type FailedRead } from '../clients/final-reads.ts';
+import { findLastProcess, runFinalReads, type FailedRead } from '../clients/final-reads.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { System } from '../../cluster/system.ts';
 import { awaitServing, type NotRecovered } from './await-serving.ts';
 import { awaitReplication, comparePeeks } from './compare-peeks.ts';
 import type { FinalTour } from './final-tour.ts';
-import { type FinalWrite, finalWrite } from './final-write.ts';
+import { type FinalWrite, finalWrite, listNodesServing } from './final-write.ts';
+import { type RepeatedReads, repeatFinalReads } from './repeat-final-reads.ts';
 import { needsReplicationWait } from '../plan/history-header.ts';
 import type { Phase } from './run-record.ts';
 import type { ClusterMonitor } from './cluster-monitor.ts';
@@ -79,28 +82,16 @@ export class FinalPhases {
     });
   }
 
-  /** Reads every key on every node, performs the final write, and compares the replicas. */
+  /** Reads every key on every node, performs the final write, compares the replicas, and reads again if reads may lag. */
   inspect(done: () => void): void {
-    const { recorder, plan, load } = this.#run;
-    const { workload, keys } = load;
+    const { plan, load } = this.#run;
     this.#run.enter('reading');
-    const ops = workload.final?.(load.state, keys.used) ?? this.#listReads();
+    const ops = load.workload.final?.(load.state, load.keys.used) ?? this.#listReads();
     const untilNs = this.#deadlineNs();
-    const options = {
-      system: load.system,
-      recorder,
-      nodes: this.#alive(),
-      ops,
-      firstProcess: load.nextProcess,
-      timeoutNs: plan.final.timeoutMs * MS,
-      hasMore: workload.hasMore?.bind(workload),
-      leaderOnly: plan.leaderOnly,
-      maxRepeats: REPEATS_PER_OPERATION * load.tally.invoked,
-    };
-    runFinalReads(options, (notServed) => {
+    this.#read(ops, load.nextProcess, (notServed) => {
       const finish = (): void => {
         this.notServed = notServed;
-        done();
+        this.#repeatReads(ops.filter(isRead), done);
       };
       const { writeMs } = plan.final;
       if (writeMs === undefined) this.#compare(this.#alive(), () => untilNs, finish);
@@ -131,6 +122,61 @@ export class FinalPhases {
       if (system.settled === undefined || tour.isOver) done();
       else system.settled(timeoutMs, done);
     });
+  }
+
+  #read(
+    ops: readonly Op[],
+    firstProcess: number,
+    done: (notServed: readonly FailedRead[]) => void,
+  ): void {
+    const { recorder, plan, load } = this.#run;
+    const options = {
+      system: load.system,
+      recorder,
+      nodes: this.#alive(),
+      ops,
+      firstProcess,
+      timeoutNs: plan.final.timeoutMs * MS,
+      hasMore: load.workload.hasMore?.bind(load.workload),
+      leaderOnly: plan.leaderOnly,
+      maxRepeats: REPEATS_PER_OPERATION * load.tally.invoked,
+    };
+    runFinalReads(options, done);
+  }
+
+  /** If a node has not served the first reads, the run cannot pass, and no value can be proved lost. */
+  #repeatReads(ops: readonly Op[], done: () => void): void {
+    const run = this.#run;
+    const { history } = run.recorder;
+    if (run.isDone()) return;
+    if (!repeatsFinalReads(history.header) || this.notServed.length > 0) return done();
+    run.enter('reading');
+    const reads: RepeatedReads = {
+      system: run.system,
+      history,
+      workload: run.load.workload,
+      untilNs: this.#deadlineNs(),
+      read: (pending, next) => {
+        if (run.isDone()) return;
+        this.#read(pending, findLastProcess(history) + 1, (notServed) => {
+          this.notServed = notServed;
+          if (notServed.length > 0) done();
+          else next();
+        });
+      },
+      checkCurrent: (report) => this.#checkCurrent(report),
+    };
+    repeatFinalReads(reads, ops, done);
+  }
+
+  /** Followers that refuse all requests return no final values, so only their leader has to serve the write. */
+  #checkCurrent(done: (isCurrent: boolean) => void): void {
+    const { system, plan, load, independentKeys } = this.#run;
+    const key = this.finalWrite?.key;
+    if (key === undefined || load.write === undefined || independentKeys) return done(false);
+    void listNodesServing(system, this.#alive(), load.write(key)).then(({ length }) =>
+      done(length >= (plan.leaderOnly ? 1 : system.nodes.length)),
+    );
   }
 
   #listReads(): Op[] {

@@ -7,6 +7,7 @@ import type { Op } from '../../base/operation.ts';
 import type { Recorder } from '../../history/recorder.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import type { ClientSystem } from '../clients/adapter.ts';
+import { findLastProcess } from '../clients/final-reads.ts';
 import { MajorityReads } from '../clients/majority-reads.ts';
 import type { FaultRecord } from './fault-record.ts';
 import { NemesisRun, type NemesisRunOptions } from './nemesis-run.ts';
@@ -50,8 +51,7 @@ export class FinalTour {
 
   /** Resolves when all partitions have been healed. */
   async run(partitions: readonly Fault[], reads: readonly Op[]): Promise<void> {
-    for (const { process } of this.#options.recorder.history.events)
-      if (typeof process === 'number') this.#lastProcess = Math.max(this.#lastProcess, process);
+    this.#lastProcess = findLastProcess(this.#options.recorder.history);
     let healPrevious = async (): Promise<void> => {};
     for (const partition of partitions) {
       if (this.isOver) break;

@@ -19,6 +19,8 @@ export interface FinalWriteOptions {
 export interface FinalWrite {
   /** The node that accepted the write, or null if none did. */
   readonly node: NodeName | null;
+  /** The key of the accepted write. */
+  readonly key?: number;
   /**
    * The error of each failing node: why it rejected the write or, if another node accepted it, why its copy lacks the
    * write.
@@ -87,8 +89,9 @@ export async function finalWrite(options: FinalWriteOptions): Promise<FinalWrite
     }
     // Acquiring a lock writes no value that could be read from a replica.
     const shouldAwaitReplicas = options.awaitReplicas && op.f !== 'acquire';
-    accepted = { node, failures: shouldAwaitReplicas ? await awaitReplicas(options, op.key) : {} };
-    if (Object.keys(accepted.failures).length === 0 || system.nowNs() >= untilNs) break;
+    const failures = shouldAwaitReplicas ? await awaitReplicas(options, op.key) : {};
+    accepted = { node, key: op.key, failures };
+    if (Object.keys(failures).length === 0 || system.nowNs() >= untilNs) break;
   }
   return accepted ?? { node: null, failures: rejections };
 }
@@ -122,6 +125,24 @@ async function awaitReplicas(
     }),
   );
   return failures;
+}
+
+/** Returns the nodes that serve an accepted final write to their clients. */
+export async function listNodesServing(
+  system: Sender,
+  nodes: readonly NodeName[],
+  { f, key }: Op,
+): Promise<NodeName[]> {
+  const read: Op =
+    f === 'txn' ? { f, key, value: [['r', key, null]] } : { f: 'read', key, value: null };
+  const serves = await Promise.all(
+    nodes.map(async (node) => {
+      const outcome = await withSession(system, node, (send) => send(read));
+      if (outcome.type !== 'ok') return false;
+      return !isEmpty(f === 'txn' ? ((outcome.value as Value[][])[0]?.[2] ?? null) : outcome.value);
+    }),
+  );
+  return nodes.filter((_, i) => serves[i]);
 }
 
 /** An absent counter may read as 0, and an absent list as empty. */
