@@ -244,7 +244,7 @@ describe.skipIf(problem !== undefined)(
       await expect
         .poll(() => cluster('logs', 'kv-2'), POLL)
         .toMatch(/^(?:.*started with \*\*\*\n){3}$/);
-      const fuzz = ['fuzz', '--cluster', 'box', '--nemesis', 'none', '--ops', '20', ...STORE];
+      const fuzz = ['fuzz', '--cluster', 'box', '--nemesis', 'none', '--ops', '100', ...STORE];
       expect(await succeed(...fuzz)).toContain('✔ valid');
 
       process.kill(pid, 'SIGKILL');
@@ -255,7 +255,7 @@ describe.skipIf(problem !== undefined)(
 
     test('fuzz injects a fault, finds stale reads and stores no password, and replay repeats it', async () => {
       // The final reads show the anomaly, and a kill takes effect, however the run is timed.
-      const faults = '--nemesis kill:one --failover 0.5 --time-limit 3 --ops 60 --seed 1'.split(
+      const faults = '--nemesis kill:one --failover 0.5 --time-limit 3 --ops 120 --seed 1'.split(
         ' ',
       );
       // This service has another command, so only its connection shows that it is a peer of the others.

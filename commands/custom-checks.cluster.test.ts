@@ -256,7 +256,7 @@ describe('fuzz() with objects', () => {
     const { verdict, dir } = await simulate({
       runtime: 'process',
       nodes: 1,
-      ops: 30,
+      ops: 100,
       keys: 1,
       concurrency: 1,
       target: counter,

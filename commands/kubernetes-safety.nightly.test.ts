@@ -206,7 +206,7 @@ describe.skipIf(problem !== undefined)(`Kubernetes${SKIPPED}`, { timeout: 600_00
     const manifests = toStatefulSet(1, [REDIS])
       .replace('StatefulSet', 'DaemonSet')
       .replace('"serviceName":"db","replicas":1,', '');
-    const flags = '--address redis://db-0 --nemesis none --ops 20';
+    const flags = '--address redis://db-0 --nemesis none --ops 100';
     await expectError(`${flags} --print-plan`, manifests, /known only once they run/);
     expect(await fuzz(dir, flags, manifests)).toMatchObject({ valid: true, nodes: ['db-0'] });
   });
@@ -223,7 +223,7 @@ describe.skipIf(problem !== undefined)(`Kubernetes${SKIPPED}`, { timeout: 600_00
     const policy = `{ apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: { name: chart },
       spec: { podSelector: {}, policyTypes: [Egress], egress: [{}] } }`;
     const manifests = `${toStatefulSet(1, [container])}---\n${policy}`;
-    const flags = '--address redis://db-0 --nemesis none --ops 20';
+    const flags = '--address redis://db-0 --nemesis none --ops 100';
     const isJoined = async (): Promise<boolean> =>
       (await kubectl(namespace, ['exec', 'db-0', '--', 'redis-cli', 'exists', 'joined'])).trim() ===
       '1';
@@ -240,7 +240,7 @@ describe.skipIf(problem !== undefined)(`Kubernetes${SKIPPED}`, { timeout: 600_00
 
   test('--allow-outbound accepts a host in another namespace', async () => {
     const manifests = toStatefulSet(1, [{ ...REDIS, env: [{ name: 'A', value: 'a.absent.svc' }] }]);
-    const flags = '--address redis://db-0 --nemesis none --ops 20 --allow-outbound';
+    const flags = '--address redis://db-0 --nemesis none --ops 100 --allow-outbound';
     expect((await fuzz(dir, flags, manifests)).notes.join()).toContain('--allow-outbound is set');
   });
 });

@@ -77,7 +77,7 @@ test.each([
     { SERVER_COMMAND: 'own-server', PATH: [relativeBin, process.env['PATH']].join(delimiter) },
   ],
 ])('a node starts in its data directory, and %s is still found', async (_, env) => {
-  const ended = await hermes(`${FUZZ} --runtime process --nemesis none --ops 20`, env);
+  const ended = await hermes(`${FUZZ} --runtime process --nemesis none --ops 100`, env);
   expect(ended.code, ended.stdout + ended.stderr).toBe(0);
 });
 

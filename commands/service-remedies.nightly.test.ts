@@ -91,6 +91,9 @@ describe('a test of a service', { timeout: 300_000 }, () => {
     return / weak .*/.exec(stdout.replaceAll(/\s+/g, ' '))?.[0] ?? '';
   }
 
+  /** A run of two seconds needs this many clients to complete enough slow updates. */
+  const BUSY = 'concurrency: 32, rate: 100, ops: 200';
+
   test('start the session in "connect"', async () => {
     expect(await run(`setup: ${LOGIN}`, { LOCK: '1' })).toContain('start the session in "connect"');
     expect(await run(`connect: ${LOGIN}`, { LOCK: '1' })).toBe('');
@@ -114,7 +117,7 @@ describe('a test of a service', { timeout: 300_000 }, () => {
   });
 
   test('--nemesis steps without --time-limit runs every schedule', async () => {
-    expect(await run(`${MANY_WRITES}, timeLimit: 2`)).toContain(
+    expect(await run(`${MANY_WRITES}, timeLimit: 2, ${BUSY}`)).toContain(
       '--nemesis steps without --time-limit',
     );
     expect(await run(`${MANY_WRITES}, nemesis: ['steps']`)).toBe('');
@@ -123,7 +126,7 @@ describe('a test of a service', { timeout: 300_000 }, () => {
   test('a service is not called spare if the time ran out before an action was learned', async () => {
     const members = `faults: [{ kind: 'kill', services: 'api' }], always: { kept: ({ ok, state }) => state.length >= ok.length },
       actions: { add: ({ http, key, id }) => new Promise((resolve) => setTimeout(resolve, 700)).then(() => http.post('/add/' + key + '/' + id)) }`;
-    const weakness = await run(`${members}, timeLimit: 2`);
+    const weakness = await run(`${members}, timeLimit: 2, ${BUSY}`);
     expect(weakness).toContain('the steps of add');
     expect(weakness).not.toContain('"spare"');
   });

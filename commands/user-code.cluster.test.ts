@@ -121,11 +121,11 @@ test('a template with create gets fresh keys, on which its race shows', async ()
   expect(code).toBe(1);
 });
 
-test('a run with few updates is weak, and one without any is unknown', async () => {
+test('a run with few updates or without any is unknown', async () => {
   const flags = [...(await createOnlyStore(false)), '--ops', '300'];
   const few = await run(...flags, '--ops-per-key', '0');
-  expect(few.stdout).toMatch(/^✔ valid.*\n {2}weak +.*only 2 /s);
-  expect(few.code).toBe(0);
+  expect(few.stdout).toMatch(/^\? unknown +only 2 updates/);
+  expect(few.code).toBe(2);
   const none = await run(...flags, '--mix', 'read=1');
   expect(none.stdout).toMatch(/^\? unknown +No operation changed any data/);
   expect(none.code).toBe(2);
@@ -140,7 +140,7 @@ test.each([
 });
 
 test('a client may read 0 from a counter that no add has reached', async () => {
-  const options = { nodes: 1, ops: 30, concurrency: 1, nemesis: ['none'], seed: 1 };
+  const options = { nodes: 1, ops: 100, concurrency: 1, nemesis: ['none'], seed: 1 };
   const { verdict } = await fuzz({
     ...options,
     target: 'examples/counter/target.ts',

@@ -13,7 +13,8 @@ import nats from '../targets/nats.ts';
 import etcd from '../targets/etcd.ts';
 
 const dir = testDirectory();
-const FLAGS = '--nodes 1 --runtime process --nemesis none --ops 60 --concurrency 1 --seed 1 --json';
+const FLAGS =
+  '--nodes 1 --runtime process --nemesis none --ops 120 --concurrency 1 --seed 1 --json';
 
 function writeLossyTarget(name: string): string {
   const quote = (path: string): string =>

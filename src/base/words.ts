@@ -160,7 +160,7 @@ The outcome of an operation that definitely did not take effect. It is recorded 
 {"process":3,"type":"fail","f":"write","key":1,"value":9,"error":"NOTMEMBER …"}
 
 fault-not-applied
-A reason for an unknown verdict: a requested kind of fault never took effect, so the run did not test it. Try a longer run or another seed, or pass --allow-missing-faults to accept the run.
+A reason for an unknown verdict: a requested kind of fault never took effect, or none of the planned partitions, kills and pauses did. Try a longer run or another seed, or pass --allow-missing-faults to accept the run.
 hermes fuzz --nemesis partition --time-limit 60
 
 frontier, widest
@@ -400,7 +400,7 @@ An anomaly in which some transactions violate the named model, whatever the orde
 ✘ invalid   not-read-atomic
 
 not-settled
-A reason for an unknown verdict: the state that a test file observes was still changing when hermes stopped waiting. Raise settle, or lower the rate if the system has a backlog. Remove fields that always change from the result of observe.
+A reason for an unknown verdict: the state that a test file observes was still changing when hermes stopped waiting, or a final read lacked an update on a node that may have lagged. In a test file, raise settle, or lower the rate if the system has a backlog. Remove fields that always change from the result of observe.
 settle: '90s'
 
 nothing-to-check, not-applicable

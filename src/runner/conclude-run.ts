@@ -147,6 +147,7 @@ function decideVerdict(
     isSystematic: extensions.some((each) => each.isSystematic?.(plan)),
     owedFaults: plan.owedFaults,
     allowMissingFaults: options.allowMissingFaults || options.several === true,
+    standsAlone: options.several !== true && options.plan === undefined,
     mustServe: mustServe(plan),
     ...fromLogs,
     services: plan.services,

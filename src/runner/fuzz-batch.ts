@@ -23,8 +23,8 @@ export interface Batch extends BatchVerdict {
 }
 
 /**
- * Runs the seeds in order until a run is not valid or is interrupted. If `several` is set, each kind of fault must take
- * effect somewhere in the batch, but not in every run.
+ * Runs the seeds in order until a run is not valid or is interrupted. If `several` is set, the batch as a whole must have
+ * enough updates and an effective fault of each kind, but not every run.
  */
 export async function fuzzBatch(
   setup: TestSetup,
@@ -43,15 +43,24 @@ export async function fuzzBatch(
     onResult(run, last !== undefined);
     if (last !== undefined) break;
   }
-  const requireFaults = options.several && !options.allowMissingFaults;
-  return { ...combineRuns(results, requireFaults), results, last };
+  const combined = options.several
+    ? combineRuns(results, !options.allowMissingFaults)
+    : qualifyBatch(worst(results), []);
+  return { ...combined, results, last };
 }
 
 /** Combines the verdicts of several runs. With `requireFaults`, each kind of fault must take effect in at least one. */
 export function combineRuns(
   runs: readonly Pick<
     Results,
-    'valid' | 'interrupted' | 'owedFaults' | 'faults' | 'diskSteps' | 'services'
+    | 'valid'
+    | 'weak'
+    | 'updates'
+    | 'interrupted'
+    | 'owedFaults'
+    | 'faults'
+    | 'diskSteps'
+    | 'services'
   >[],
   requireFaults: boolean,
 ): BatchVerdict {
@@ -62,7 +71,14 @@ export function combineRuns(
     runs.some(({ diskSteps }) => diskSteps) ? checkDiskSteps(faults) : undefined,
     checkDataFaulted(faults, runs[0]?.services, runs.at(-1)?.interrupted === true),
   ].filter((each) => each !== undefined);
-  return qualifyBatch(worst(runs), requireFaults ? unmet : []);
+  // A run that needs updates is weak if it has too few, so any other run shows that the batch needs no more.
+  const mayLackUpdates = runs.every(({ weak, updates }) => weak === true && updates !== undefined);
+  const updates = runs.reduce((sum, run) => sum + (run.updates?.succeeded ?? 0), 0);
+  return qualifyBatch(
+    worst(runs),
+    requireFaults ? unmet : [],
+    mayLackUpdates ? updates : undefined,
+  );
 }
 
 /** Returns a random seed that is short enough to type. */

@@ -18,7 +18,7 @@ export interface FuzzRunOptions extends StopSignals, Pick<RunnerOptions, 'earlie
   /** When to leave the cluster running. `on-failure` means whenever the run is not valid. */
   readonly keep: 'never' | 'on-failure' | 'always';
   readonly allowMissingFaults: boolean;
-  /** Whether the run is part of a batch, in which each kind of fault needs to take effect in only one run. */
+  /** Whether the run is part of a batch or a hunt, whose runs need enough updates and effective faults only together. */
   readonly several?: boolean | undefined;
   readonly check: CheckLimits;
   /** Regular expressions that no line of the nodes' logs may match. */

@@ -30,7 +30,7 @@ describe.runIf(program)('nats', () => {
   const url = (user: string): string => `nats://${user}:${PASSWORD}@127.0.0.1:${port}`;
   const fuzz = (user: string) =>
     start(
-      ['fuzz', '--ops', '60', '--rate', 'max', '--address', url(user), '--store', join(dir, user)],
+      ['fuzz', '--ops', '150', '--rate', 'max', '--address', url(user), '--store', join(dir, user)],
       {
         HERMES_STATE: join(dir, 'state'),
       },

@@ -99,7 +99,7 @@ export function testUrlClient(subject: UrlClientCase): void {
   async function fuzz(password: string): Promise<Ended & { readonly written: string }> {
     const store = mkdtempSync(join(context.dir, 'store-'));
     const argv = [
-      ...'fuzz --ops 60 --rate max --concurrency 2 --value-size 70000 --seed 1'.split(' '),
+      ...'fuzz --ops 120 --rate max --concurrency 2 --value-size 70000 --seed 1'.split(' '),
       '--address',
       tlsUrl(password),
       '--ca',

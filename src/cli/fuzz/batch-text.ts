@@ -42,6 +42,7 @@ function rates({ seeds, operations, messages, simulatedNs, wallMs }: SimulatedTo
 /** Summarizes a simulated batch: the verdict, the faults that took effect and the seeds with an unknown verdict. */
 export function summarizeBatch(batch: SimulatedBatch): string[] {
   const { seeds, totals, valid, interrupted, bitten: effective, toothless: ineffective } = batch;
+  const gaps = describeGaps(batch);
   const faults = Object.entries(effective).map(([kind, times]) => `${kind} ${count(times)}`);
   const validSeeds = totals.seeds - totals.unknown - (valid === false ? 1 : 0);
   const weakSeeds = seeds.filter(({ weakReason }) => weakReason !== undefined).length;
@@ -54,26 +55,28 @@ export function summarizeBatch(batch: SimulatedBatch): string[] {
       .filter((seed) => seed.valid === 'unknown')
       .slice(0, MAX_UNKNOWN)
       .map(({ reason, again }) => `  unknown      ${reason}: ${again}`),
-    ...(ineffective.length > 0 && valid !== false
-      ? [`  ${valid === true ? 'weak   ' : 'missing'}      ${describeIneffective(ineffective)}`]
+    ...(gaps !== '' && valid !== false
+      ? [`  ${valid === true ? 'weak   ' : 'missing'}      ${gaps}`]
       : []),
     `  rate         ${rates(totals).slice(0, 3).join(', ')}`,
   ];
 }
 
-export function describeIneffective(ineffective: readonly string[]): string {
-  return `${ineffective.join(', ')} never took effect (--allow-missing-faults permits this)`;
+/** Says what the runs of a batch lack even together, or returns an empty string. */
+export function describeGaps({ toothless, shortfall }: BatchVerdict): string {
+  const ineffective = `${toothless.join(', ')} never took effect (--allow-missing-faults permits this)`;
+  return [shortfall, toothless.length > 0 && ineffective].filter(Boolean).join('; ');
 }
 
-/** Explains why a batch of valid runs is unknown or weak, if a kind of fault took effect in none of them. */
-export function formatIneffective({
-  valid,
-  toothless,
-  results,
-}: BatchVerdict & { readonly results: readonly RunOutcome[] }): string[] {
-  if (toothless.length === 0 || results.some((run) => run.valid !== true)) return [];
+/** Explains why a batch of valid runs is unknown or weak. */
+export function formatGaps(
+  batch: BatchVerdict & { readonly results: readonly RunOutcome[] },
+): string[] {
+  const { valid, results } = batch;
+  const gaps = describeGaps(batch);
+  if (gaps === '' || results.some((run) => run.valid !== true)) return [];
   const label = valid === true ? '  weak         ' : '? unknown   ';
-  return [`${label}in ${plural(results.length, 'run')} ${describeIneffective(toothless)}`];
+  return [`${label}in ${plural(results.length, 'run')} ${gaps}`];
 }
 
 /** Describes an invalid seed whose run was not recorded. */

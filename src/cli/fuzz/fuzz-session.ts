@@ -1,6 +1,7 @@
 /** Runs the seeds of each variant of `hermes fuzz`, shows their progress and prints the results. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { given } from '../../base/given.ts';
 import { formatFault, formatSchedule } from '../../nemesis/fault-text.ts';
 import { runsIn } from '../../history/store.ts';
 import { describeKnobs, formatRun, formatRunLine } from '../../report/run-text.ts';
@@ -15,7 +16,7 @@ import { requestsSimulator } from '../../runner/setup/deployment.ts';
 import { listWarnings } from '../../runner/plan/plan-warnings.ts';
 import { warnOfSchedule } from '../../runner/plan/schedule-warnings.ts';
 import { canShowLiveView } from '../terminal.ts';
-import { formatIneffective, unrecordedLines } from './batch-text.ts';
+import { formatGaps, unrecordedLines } from './batch-text.ts';
 import { trackChanges } from './changes.ts';
 import { describeUserCluster, headline } from './headline.ts';
 import { plainView, type View, warningLine } from './plain-view.ts';
@@ -136,8 +137,8 @@ export class FuzzSession implements Disposable {
       (batch) => batch.last,
       (error: unknown) => reportUnrecorded(error, simulated, this.#signals.abort, options),
     );
-    const { valid, toothless, seeds: results } = simulated;
-    return { valid, toothless, results, last, simulated };
+    const { valid, toothless, shortfall, seeds: results } = simulated;
+    return { valid, toothless, ...given({ shortfall }), results, last, simulated };
   }
 
   /** Adds a summary line for each run to `lines`. */
@@ -176,7 +177,7 @@ async function printSummary(options: SessionOptions, batch: Batch): Promise<void
             suggestion: await suggestFailingRun(options, last),
           }),
     );
-  if (batch.simulated === undefined) for (const line of formatIneffective(batch)) print(line);
+  if (batch.simulated === undefined) for (const line of formatGaps(batch)) print(line);
 }
 
 /** Returns the invalid seed that ended a simulated batch, which is run again to record it. */

@@ -5,12 +5,7 @@
 import { count, plural } from '../../base/format.ts';
 import { type TestSuite, toTestCase } from '../../report/junit.ts';
 import type { MergedBatch } from '../merge/merge-shards.ts';
-import {
-  describeIneffective,
-  summarizeBatch,
-  formatIneffective,
-  unrecordedLines,
-} from './batch-text.ts';
+import { describeGaps, summarizeBatch, formatGaps, unrecordedLines } from './batch-text.ts';
 
 /** The maximum number of shards or seeds that are listed. */
 const MAX_LISTED = 5;
@@ -20,7 +15,7 @@ export function mergedLines(merged: MergedBatch): string[] {
   return [
     ...(simulated === undefined ? [] : summarizeBatch({ ...simulated, valid })),
     ...recordedLines(merged),
-    ...(simulated === undefined ? formatIneffective(merged) : []),
+    ...(simulated === undefined ? formatGaps(merged) : []),
     ...problemLines(merged),
   ];
 }
@@ -35,12 +30,14 @@ function recordedLines({ results, valid, missing, lines, text }: MergedBatch): s
 
 /** Returns the `--json` document: that of the batch, plus a list of the shards. */
 export function mergedDocument(merged: MergedBatch): object {
-  const { valid, toothless, results, simulated, also, shards, missing, leftOut } = merged;
+  const { valid, toothless, shortfall, results, simulated, also, shards, missing, leftOut } =
+    merged;
   const { seeds: _, ...totals } = simulated ?? { seeds: [] };
   return {
     ...totals,
     valid,
     toothless,
+    shortfall,
     shards: shards.map(({ file, document }) => {
       const { part, of } = document.shard;
       return { shard: `${part}/${of}`, file, valid: document.valid };
@@ -52,9 +49,9 @@ export function mergedDocument(merged: MergedBatch): object {
   };
 }
 
-export function mergedSuite({ valid, results, missing, toothless }: MergedBatch): TestSuite {
-  const why =
-    missing.length > 0 ? `missing shards: ${missing.join(', ')}` : describeIneffective(toothless);
+export function mergedSuite(merged: MergedBatch): TestSuite {
+  const { valid, results, missing, toothless } = merged;
+  const why = missing.length > 0 ? `missing shards: ${missing.join(', ')}` : describeGaps(merged);
   return {
     name: 'hermes fuzz',
     valid,

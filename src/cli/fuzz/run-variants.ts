@@ -6,7 +6,7 @@ import { formatRun } from '../../report/run-text.ts';
 import { sideBySide } from '../../report/side-by-side.ts';
 import { aligned } from '../../report/text.ts';
 import { verdictLine } from '../../report/verdict-text.ts';
-import { describeIneffective, formatIneffective, summarizeBatch } from './batch-text.ts';
+import { describeGaps, formatGaps, summarizeBatch } from './batch-text.ts';
 import { type Batch, FuzzSession, type SessionOptions } from './fuzz-session.ts';
 import { listModes, prepareVariants, type Variant } from './variants.ts';
 
@@ -44,7 +44,7 @@ function formatBatchLine(batch: Batch | undefined): string {
   if (batch === undefined) return '? unknown   not run, because of the interrupt';
   const { valid, last, simulated } = batch;
   if (last !== undefined && last.verdict.valid === valid) return verdictLine(last.verdict);
-  return (simulated ? summarizeBatch(simulated) : formatIneffective(batch))[0] ?? '';
+  return (simulated ? summarizeBatch(simulated) : formatGaps(batch))[0] ?? '';
 }
 
 /** The batches of the first build precede those of the second. */
@@ -61,12 +61,12 @@ function printComparisons(
 
 /** A variant that an interrupt has prevented from running is unknown. */
 function toSuite(variants: readonly Variant[], batches: readonly Batch[]): TestSuite {
-  const ineffective = [...new Set(batches.flatMap(({ toothless }) => toothless))];
+  const gaps = [...new Set(batches.map(describeGaps))].filter(Boolean).join('; ');
   return {
     name: 'hermes fuzz',
     valid: worst(variants.map((_, i) => batches[i] ?? { valid: 'unknown' })),
-    why: ineffective.length > 0 ? describeIneffective(ineffective) : 'The runs were interrupted.',
-    isWeak: ineffective.length > 0,
+    why: gaps || 'The runs were interrupted.',
+    isWeak: gaps !== '',
     cases: batches.flatMap(({ results }, i) =>
       results.map((run) => toTestCase(run, variants[i]?.label)),
     ),
@@ -83,8 +83,8 @@ function toDocument(
     const results = batches.flatMap((batch) => batch.last?.results ?? batch.results.slice(-1));
     return { valid, ...(modes.length > 1 && { modes }), results };
   }
-  const { shard, toothless, results, simulated } = batches[0] as Batch;
+  const { shard, toothless, shortfall, results, simulated } = batches[0] as Batch;
   if (runs === 1 && seeds === undefined && shard === undefined) return results[0] ?? {};
   const { seeds: _, ...totals } = simulated ?? { seeds: [] };
-  return { shard, ...totals, valid, toothless, results };
+  return { shard, ...totals, valid, toothless, shortfall, results };
 }

@@ -41,7 +41,7 @@ function simulated(
   const end = all.findIndex(({ valid }) => valid === false);
   const results = end === -1 ? all : all.slice(0, end + 1);
   const verdicts = results.map(({ valid }) => valid);
-  const sums = { operations: 10, messages: 20, steps: 30, simulatedNs: 40 };
+  const sums = { operations: 10, updates: 20, messages: 20, steps: 30, simulatedNs: 40 };
   const unknown = verdicts.filter((valid) => valid === 'unknown').length;
   const ineffective = Object.keys(tookEffect).filter((kind) => tookEffect[kind] === 0);
   const valid = end !== -1 ? false : unknown > 0 || ineffective.length > 0 ? 'unknown' : true;

@@ -3,8 +3,10 @@
  * rather than taken from the worst shard, because a kind of fault counts as effective if it took effect in any shard.
  */
 import { count } from '../../base/format.ts';
+import { given } from '../../base/given.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
 import { combineRuns } from '../../runner/fuzz-batch.ts';
+import type { BatchVerdict } from '../../runner/obligations/owed-faults.ts';
 import type { Results } from '../../runner/run/results.ts';
 import type { SimulatedBatch } from '../../kv/simulate/simulated-batch.ts';
 import { SimulatedSums } from '../../kv/simulate/simulated-sums.ts';
@@ -37,9 +39,7 @@ export interface IgnoredFile {
   readonly why: string;
 }
 
-export interface MergedBatch {
-  readonly valid: Verdict['valid'];
-  readonly toothless: readonly string[];
+export interface MergedBatch extends BatchVerdict {
   /** The results in seed order, up to where a single process would have stopped. */
   readonly results: readonly (SimulatedSeed | Results)[];
   /** The totals, if the shards are simulated. */
@@ -74,7 +74,7 @@ export function mergeShards(
   const runs = countedShards.flatMap(({ document }) =>
     isSimulated(document) ? [] : document.results,
   );
-  const { valid, toothless } = simulated ?? combineRuns(runs, requireFaults);
+  const { valid, toothless, shortfall } = simulated ?? combineRuns(runs, requireFaults);
   const laterSeeds = parts
     .slice(end + 1)
     .flatMap<SimulatedSeed | Results>(({ document }) => document.results);
@@ -82,6 +82,7 @@ export function mergeShards(
   return {
     valid: valid === true && missing.length > 0 ? 'unknown' : valid,
     toothless,
+    ...(missing.length === 0 && given({ shortfall })),
     results: simulated?.seeds ?? runs,
     simulated,
     also: laterSeeds.filter((seed) => seed.valid === false),

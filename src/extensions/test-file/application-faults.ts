@@ -23,7 +23,7 @@ interface ApplicationOptions {
   readonly failoverMs: number | undefined;
   /** Whether the stalls and the repeated pauses are omitted. */
   readonly isBrief: boolean;
-  /** The long outages are omitted if they would last longer than this. */
+  /** The long outages are shortened to this, or omitted if that is no longer than a pause. */
   readonly maxOutageMs: number;
 }
 
@@ -76,7 +76,7 @@ export function listApplicationSteps(
   };
   const toIsolate = (group: Group): Group =>
     group.some((node) => data.includes(node)) ? group.slice(0, MAX_ISOLATED) : [random.pick(group)];
-  const outageMs = Math.max(OUTAGE_MS, 2 * failoverMs);
+  const outageMs = Math.min(maxOutageMs, Math.max(OUTAGE_MS, 2 * failoverMs));
   return [
     ...(isBrief ? kills : opening),
     ...dependencies
@@ -87,18 +87,20 @@ export function listApplicationSteps(
       .filter((node) => persistent.includes(node))
       .map((node) => createStep('restart', node, DOWN_MS)),
     ...dependencies.map((group) => pause(random.pick(group), pauseMs)),
-    ...(outageMs <= maxOutageMs ? listOutages(layout, outageMs) : []),
+    ...(outageMs > pauseMs ? listOutages(layout, outageMs) : []),
     ...inTurn(own, 1).map((node) => pause(node, Math.max(LONG_PAUSE_MS, 2 * pauseMs))),
   ];
 }
 
-/** Names the dependencies whose long outage was not planned, had no effect, was cut short or was followed by no call. */
+/** Names the dependencies whose long outage was not planned, had no effect, was shortened or was followed by no call. */
 export function listMissingOutages(
   { services, faults }: Pick<Plan, 'services' | 'faults'>,
   results: readonly FaultResult[],
   events: readonly HistoryEvent[],
 ): string[] {
-  const planned = faults.filter(isLongOutage).map(({ id }) => id);
+  const planned = faults
+    .filter((fault) => isLongOutage(fault) && fault.forNs >= OUTAGE_MS * 1e6)
+    .map(({ id }) => id);
   // Only the work of a later call shows that a worker has resumed.
   const lastCallMs = (events.findLast(({ type }) => type === 'ok')?.time ?? 0) / 1e6;
   const tested = results

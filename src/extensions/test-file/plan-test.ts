@@ -137,6 +137,7 @@ function planOwnFaults(
     failoverMs: failoverS && failoverS * 1000,
     hasCheckers: (request.checkers ?? []).length > 0,
     durationMs: measureLoadMs(request),
+    mayStretch: request.timeLimitS === undefined && request.rate === undefined,
     intervalMs: nemesisIntervalS && nemesisIntervalS * 1000,
     random: random.split('test faults'),
     draw: (word, source) =>

@@ -105,7 +105,8 @@ test('each dependency gets one long outage, which is a restart only if that lose
 
 test.each([
   ['a long failover', { failoverMs: 8000 }, ['disconnect cache 16']],
-  ['a short time limit', { durationMs: 19_000 }, []],
+  ['a short time limit', { durationMs: 19_000 }, ['disconnect cache 9.5']],
+  ['a very short time limit', { durationMs: 6000 }, []],
 ])('the outage of the only aimed dependency allows for %s', (_, overrides, expected) => {
   const layout = { ...withDependencies, aimed: ['cache'] };
   expect(listOutages(undefined, { services: layout, ...overrides })).toEqual(expected);
@@ -175,3 +176,24 @@ test('a listed fault is owed although the time limit leaves it out, for each ser
     { kind: 'kill', nodes: ['db1', 'db2'], origin: 'named' },
   ]);
 });
+
+const RELAYED = { services: { ...services, relayed: ['db1', 'db2'] } };
+
+test('a few operations are stretched over every default fault', () => {
+  const describe = (faults: readonly Fault[]) =>
+    faults.map(({ kind, nodes, forNs }) => [kind, nodes, forNs]);
+  const stretched = plan(undefined, { ...RELAYED, durationMs: 3000, mayStretch: true });
+  expect(describe(stretched)).toEqual(describe(plan(undefined, RELAYED)));
+});
+
+test.each([8000, 12_000, 20_000, 30_000])(
+  'a limit of %i ms holds a kill and an outage',
+  (durationMs) => {
+    for (let seed = 1; seed <= 20; seed++) {
+      const faults = plan(undefined, { ...RELAYED, durationMs, random: random(seed) });
+      const complete = faults.filter(({ atNs, forNs }) => atNs + forNs <= durationMs * 1e6);
+      expect(complete.some(({ kind }) => kind === 'kill')).toBe(true);
+      expect(complete.find(isLongOutage)?.forNs).toBe(Math.min(10e9, (durationMs / 2) * 1e6));
+    }
+  },
+);

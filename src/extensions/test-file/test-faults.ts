@@ -32,6 +32,8 @@ export interface TestFaultOptions {
   readonly hasCheckers: boolean;
   /** The length of the schedule. By default, it is as long as its faults need. */
   readonly durationMs: number | undefined;
+  /** Whether only `--ops` implies that length, so that the load can slow down until each fault has had its turn. */
+  readonly mayStretch?: boolean;
   readonly intervalMs: number | undefined;
   readonly random: Random;
   /** Draws the faults of a `--nemesis` word. */
@@ -54,7 +56,7 @@ export function planTestFaults(
   options: TestFaultOptions,
 ): (Schedule & Pick<DrawnFaults, 'owed'>) | undefined {
   const { faults } = test;
-  const { services, capabilities, durationMs } = options;
+  const { services, capabilities, durationMs, mayStretch } = options;
   if (faults !== undefined) {
     const listSteps = (turn: number): Step[] =>
       faults.flatMap((entry, i) =>
@@ -65,16 +67,22 @@ export function planTestFaults(
     const firstTurn = listSteps(0).length;
     const deadlineNs = (durationMs ?? LISTED_FAULTS_MS) * 1e6;
     const limited = steps.map((step, i) => (i < firstTurn ? step : { ...step, deadlineNs }));
-    return { faults: toSequence(limited, options), skipped: [], owed: oweListed(faults, options) };
+    return {
+      faults: toSequence(limited, firstTurn, options),
+      skipped: [],
+      owed: oweListed(faults, options),
+    };
   }
   if (services === undefined) return undefined;
   // The schedules cannot replace the repeated pauses, because a process keeps renewing its leases while a request is held.
   const needsPauses = (options.hasCheckers || hasOwnChecks(test)) && services.hasNoLeases !== true;
   // Fewer faults would not shorten a run whose length is given.
-  const settings = { ...options, isBrief: !needsPauses && durationMs === undefined };
+  const isOpenEnded = durationMs === undefined || (mayStretch && durationMs < LISTED_FAULTS_MS);
+  const settings = { ...options, isBrief: !needsPauses && isOpenEnded === true };
+  // The outages must leave half of a limited run to the other faults.
+  const outagesMs = mayStretch ? Infinity : (durationMs ?? Infinity) / 2;
   const listAll = (turn: number): Step[] => {
-    // Each dependency gets one outage, which must leave half of a limited run to the other faults.
-    const maxOutageMs = turn === 0 ? (durationMs ?? Infinity) / 2 : 0;
+    const maxOutageMs = turn === 0 ? outagesMs : 0;
     const random = options.random.split(`turn ${turn}`);
     return listApplicationSteps(services, { ...settings, maxOutageMs }, random);
   };
@@ -82,14 +90,26 @@ export function planTestFaults(
     capabilities[step.kind] === true || isRelayOutage(step);
   const unsupported = new Set(listAll(0).flatMap((step) => (isSupported(step) ? [] : step.kind)));
   const all = repeat((turn) => listAll(turn).filter(isSupported), durationMs ?? 0, options);
-  // A short run would never reach the later faults, so each seed gets another selection.
-  const isCut = toSequence(all, options).length < listAll(0).filter(isSupported).length;
-  const steps = isCut ? options.random.split('selection').shuffle(all) : all;
+  const firstTurn = listAll(0).filter(isSupported).length;
+  const isCut = toSequence(all, firstTurn, options).length < firstTurn;
+  const steps = isCut ? selectSteps(all, outagesMs, options.random.split('selection')) : all;
   return {
-    faults: toSequence(steps, options),
+    faults: toSequence(steps, firstTurn, options),
     owed: oweDefaults(listAll(0).filter((step) => isSupported(step) && !isLongOutage(step))),
     skipped: Array.from(unsupported, (kind) => ({ kind, reason: String(capabilities[kind]) })),
   };
+}
+
+/**
+ * A short run would never reach the later faults, so each seed gets another selection. It begins with a kill and with
+ * the outages that fit, because a later place might leave them no time.
+ */
+function selectSteps(steps: readonly Step[], outagesMs: number, random: Random): Step[] {
+  const shuffled = random.shuffle(steps);
+  const outages = shuffled.filter(isLongOutage);
+  const fitting = outages.filter(({ forNs }, i) => (i + 1) * forNs <= Math.round(outagesMs * 1e6));
+  const others = shuffled.filter((step) => !isLongOutage(step));
+  return [...new Set([others.find(({ kind }) => kind === 'kill') ?? [], fitting, others].flat())];
 }
 
 /** If a kind is listed for several services, it must take effect on each. */
@@ -143,8 +163,8 @@ function repeat(
   return steps;
 }
 
-function toSequence(steps: readonly Step[], options: TestFaultOptions): Fault[] {
-  const { durationMs = Infinity, intervalMs } = options;
+function toSequence(steps: readonly Step[], firstTurn: number, options: TestFaultOptions): Fault[] {
+  const { durationMs = Infinity, intervalMs, mayStretch } = options;
   let atNs = openingMs(durationMs) * 1e6;
   const faults = steps.map(({ gapMs = GAP_MS, ...step }): Fault => {
     const fault = {
@@ -158,7 +178,9 @@ function toSequence(steps: readonly Step[], options: TestFaultOptions): Fault[] 
     atNs += step.forNs + (intervalMs ?? gapMs) * 1e6;
     return fault;
   });
-  return numberFaults(faults.filter((fault) => fault.atNs < durationMs * 1e6));
+  return numberFaults(
+    faults.filter(({ atNs }, i) => atNs < durationMs * 1e6 || (mayStretch && i < firstTurn)),
+  );
 }
 
 function toSteps(

@@ -65,6 +65,8 @@ export interface SimulationMetrics {
   readonly steps: number;
   /** The number of operations that clients invoked. */
   readonly operations: number;
+  /** The number of operations that changed data. */
+  readonly updates: number;
   /** The virtual time from the first operation to the last final read. */
   readonly simulatedNs: number;
 }
@@ -109,6 +111,7 @@ export async function simulatePlan(
       messages,
       steps: world.stepId,
       operations: runRecord.tally.invoked,
+      updates: runRecord.updates?.succeeded ?? 0,
       simulatedNs: runRecord.durationNs,
     },
     world: world.config,

@@ -6,7 +6,7 @@ import { availableParallelism } from 'node:os';
 import { extname } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { UserError } from '../../base/user-error.ts';
-import type { Verdict } from '../../checkers/verdict.ts';
+import type { BatchVerdict } from '../../runner/obligations/owed-faults.ts';
 import type { StopSignals } from '../../runner/run/stop-signals.ts';
 import type { WorkerResponse, SimulateJob } from './simulate-worker.ts';
 import type { SimulatedSeed } from './simulated-seed.ts';
@@ -21,9 +21,7 @@ export interface SimulatedBatchOptions extends SimulateJob, StopSignals {
   readonly onSeed?: (totals: SimulatedTotals) => void;
 }
 
-export interface SimulatedBatch {
-  /** The worst verdict of all seeds. */
-  readonly valid: Verdict['valid'];
+export interface SimulatedBatch extends BatchVerdict {
   /**
    * The results in seed order, up to the invalid seed that stopped the batch. A large batch keeps only the first
    * thousand and those that are not valid.
@@ -32,8 +30,6 @@ export interface SimulatedBatch {
   readonly totals: SimulatedTotals;
   /** The number of faults that took effect, by type. */
   readonly bitten: Readonly<Record<string, number>>;
-  /** The requested fault types that took effect in no seed. */
-  readonly toothless: readonly string[];
   /** Whether the batch was interrupted. */
   readonly interrupted: boolean;
 }

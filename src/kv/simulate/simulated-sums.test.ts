@@ -14,7 +14,7 @@ function makeSeed(seed: number, valid: SimulatedSeed['valid'] = true): Simulated
     outcomes: { ok: 1, mismatch: 0, fail: 0, info: 0 },
     again: '',
     traceHash: '',
-    figures: { messages: 10, steps: 20, operations: 3, simulatedNs: 4 },
+    figures: { messages: 10, steps: 20, operations: 3, updates: 2, simulatedNs: 4 },
     bitten: { kill: seed % 2, clock: 0 },
   };
 }
@@ -32,6 +32,7 @@ test('keeps the totals, the first seeds and the non-valid seeds of a very large 
   expect(sums.totals).toEqual({
     seeds: count + 1,
     unknown: 1,
+    updates: 2 * (count + 1),
     operations: 3 * (count + 1),
     messages: 10 * (count + 1),
     steps: 20 * (count + 1),
@@ -41,4 +42,15 @@ test('keeps the totals, the first seeds and the non-valid seeds of a very large 
   expect(sums.overallVerdict(true).toothless).toEqual(['clock']);
   expect(sums.kept).toHaveLength(KEPT_SEEDS + 2);
   expect(sums.kept.slice(-2).map(({ seed }) => seed)).toEqual([unknownSeeds, count + 1]);
+});
+
+test('a batch needs 20 updates in all its seeds together', () => {
+  const sums = new SimulatedSums();
+  for (let i = 1; i < 10; i++) sums.take(makeSeed(i, true));
+  expect(sums.overallVerdict(false)).toMatchObject({
+    valid: 'unknown',
+    shortfall: expect.stringContaining('only 18 updates succeeded'),
+  });
+  sums.take(makeSeed(10, true));
+  expect(sums.overallVerdict(false).valid).toBe(true);
 });

@@ -15,6 +15,7 @@ const TOTAL_FIELDS = [
   'seeds',
   'unknown',
   'operations',
+  'updates',
   'messages',
   'steps',
   'simulatedNs',
@@ -96,6 +97,7 @@ export class SimulatedSums {
     return qualifyBatch(
       this.valid,
       findMissingFaults(requireEffect ? [...listed, ...others] : [], effects),
+      this.#totals.updates,
     );
   }
 

@@ -13,6 +13,7 @@ import { EpisodeLoad } from './episode-load.ts';
 import { HandoverLoad } from './handover-load.ts';
 import type { KeyPool } from './key-pool.ts';
 import { LeaderSearch } from './leader-search.ts';
+import { OperationBudget } from './operation-budget.ts';
 import {
   paceAsPlanned,
   paceAtRate,
@@ -66,6 +67,8 @@ export interface ClientPoolOptions<S = unknown> {
   readonly faults: readonly Fault[];
   /** The end of the schedule, relative to the first operation. Any remaining operations then run back to back. */
   readonly endNs: number;
+  /** The time at which the load is stopped, whatever remains of it. */
+  readonly limitNs?: number;
   /** If set, `endNs` is only the expected end, and the load follows this estimate. */
   readonly estimate?: Estimate | undefined;
   /** Whether the pacing `handovers` must spend nearly all operations during the faults. */
@@ -104,6 +107,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
   readonly #surge: Surge;
   readonly #search: LeaderSearch | undefined;
   readonly #stalled: StalledCalls | undefined;
+  #budget: OperationBudget | undefined;
 
   constructor(options: ClientPoolOptions<S>) {
     this.#options = options;
@@ -113,6 +117,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
     this.#remaining = options.ops;
     if (options.leaderOnly === true) this.#search = new LeaderSearch(options.system);
     if (options.colliding === true) this.#stalled = new StalledCalls(options.slots);
+    this.#budget = this.#createBudget();
     const { nodes } = options.system;
     this.workers = Array.from({ length: options.clients }, (_, w) => {
       const node = nodes[w % nodes.length] as string;
@@ -132,7 +137,11 @@ export class ClientPool<S = unknown> implements WorkerPool {
         workers: this.workers,
         random: options.random.split('races'),
         canInvoke: () =>
-          !this.#stopped && this.#remaining > 0 && !this.#surge.active && this.#pauses === 0,
+          !this.#stopped &&
+          this.#remaining > 0 &&
+          this.#hasBudget() &&
+          !this.#surge.active &&
+          this.#pauses === 0,
         locate: (worker, key) => this.#locate(worker, key),
         serves: (node) => this.#search?.serves(node) ?? true,
       });
@@ -155,17 +164,27 @@ export class ClientPool<S = unknown> implements WorkerPool {
   async startEarly(work: () => Promise<void>): Promise<void> {
     const remaining = this.#remaining;
     this.#remaining = Infinity;
+    this.#budget = undefined;
     this.start();
     await work();
     this.#remaining = remaining;
+    this.#budget = this.#createBudget();
     this.#workloadStartNs = this.system.nowNs();
   }
 
   onFaultsDone(): void {
     const { ops, minOps = ops } = this.#options;
     this.#remaining -= Math.max(0, ops - minOps);
+    this.#budget = undefined;
     this.pacer.onFaultsDone?.();
     this.#checkDone();
+  }
+
+  /** Called when a fault has been injected into `nodes`, and when it has been healed. */
+  onFault(fault: Fault, nodes: readonly NodeName[], phase: 'start' | 'stop'): void {
+    if (phase === 'stop') this.#budget?.onFaultChange();
+    this.race();
+    this.pacer.onFault?.(fault, nodes, phase);
   }
 
   /** Starts a race now, if the run has races. */
@@ -176,6 +195,8 @@ export class ClientPool<S = unknown> implements WorkerPool {
   /** Raises the load on these nodes until `stopSurge` is called. */
   startSurge(nodes: readonly NodeName[]): void {
     if (this.#stopped || this.#options.operations !== undefined) return;
+    // The surge uses the operations of its fault.
+    this.#budget?.onFaultChange();
     this.#races?.cancel();
     this.#surge.start(nodes);
   }
@@ -210,6 +231,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
 
   next(worker: Worker): Op | 'wait' | 'done' {
     if (this.#stopped || this.#remaining <= 0) return 'done';
+    if (!this.#hasBudget()) return 'wait';
     if (this.pacer.next !== undefined) return this.pacer.next(worker);
     if (this.#search?.admits(worker.node) === false) return this.#deferToLeader(worker);
     const { keys } = this.#options;
@@ -224,6 +246,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
   invoked(worker: Worker, op: Op): HistoryEvent {
     this.#remaining -= 1;
     this.#inFlight += 1;
+    this.#budget?.onInvocation(this.system.nowNs());
     this.#options.keys.recordInvocation(op.key);
     const event = this.#options.recorder.invoke(worker.process, op, worker.node);
     this.#search?.invoked(worker.node);
@@ -245,6 +268,17 @@ export class ClientPool<S = unknown> implements WorkerPool {
 
   ended(): void {
     this.#checkDone();
+  }
+
+  /** The other loads follow the faults by themselves. */
+  #createBudget(): OperationBudget | undefined {
+    const { colliding, operations, ops, faults, limitNs } = this.#options;
+    if (colliding !== true || operations !== undefined) return undefined;
+    return new OperationBudget(ops, faults, limitNs);
+  }
+
+  #hasBudget(): boolean {
+    return this.#budget?.allows(this.system.nowNs()) ?? true;
   }
 
   /** Passes the due operations of a follower's client to its counterpart on the leader, except for one. */

@@ -39,7 +39,7 @@ const STEPS = listStepObligations(
 const REACH = { seen: SERVICES, disturbed: SERVICES, missedCrashes: [], unlearnedActions: [] };
 const { context } = await prepareTest({ runtime: 'sim' });
 
-const record = (fault: Fault) => ({ fault, bitten: true }) as FaultRecord;
+const record = (fault: Fault) => ({ fault, bitten: true, counters: {} }) as FaultRecord;
 const grade = (verdict: Verdict) =>
   verdict.valid === true && verdict.weak ? 'weak' : verdict.valid;
 
@@ -139,11 +139,20 @@ test('each custom fault must take effect in one run of a batch', () => {
   expect(combineRuns([run('a'), run('a')], true)).toEqual({ valid: 'unknown', toothless: ['b'] });
   expect(combineRuns([run('a'), run('b')], true)).toEqual({ valid: true, toothless: [] });
   expect(combineRuns([run('a'), run('a')], false)).toEqual({ valid: true, toothless: [] });
-  const owedFaults = [{ kind: 'kill', origin: 'default' }] as const;
+  const owedFaults = [{ kind: 'link', origin: 'default' }] as const;
   expect(combineRuns([{ ...run('a'), owedFaults }], true)).toEqual({
     valid: true,
-    toothless: ['kill'],
+    toothless: ['link'],
   });
+});
+
+test.each([
+  [9, 'unknown'],
+  [10, true],
+])('a batch of two weak runs with %i updates each is %s', (succeeded, valid) => {
+  const updates = { responded: succeeded, succeeded, contended: 0 };
+  const run = { valid: true, weak: true, interrupted: false, faults: [], updates } as const;
+  expect(combineRuns([run, run], false).valid).toBe(valid);
 });
 
 test('each named fault must take effect in one run of a hunt', () => {

@@ -16,7 +16,7 @@ const named = (kind: string): OwedFault => ({ kind, origin: 'named' });
 test('a fault is missing unless one took effect on its nodes and none was missed, and any request makes it decisive', () => {
   const seen = new Set<string>();
   for (const r of listGenerators(300)) {
-    const drawKind = (): string => r.pick(['kill', 'pause']);
+    const drawKind = (): string => r.pick(['kill', 'pause', 'link']);
     const owed = Array.from({ length: r.between(1, 3) }, (): OwedFault => ({
       kind: drawKind(),
       origin: r.pick(['named', 'drawn', 'default', 'default']),
@@ -37,7 +37,11 @@ test('a fault is missing unless one took effect on its nodes and none was missed
         own.some(({ bitten }) => bitten) &&
         own.every(({ counters = {} }) => !('served' in counters));
       const name = nodes ? `${kind} of n1 or n2` : kind;
-      const level = origin === 'default' ? (expected.get(name) ?? 'default') : 'requested';
+      const isEssential = (name: string) => ['kill', 'pause'].includes(name);
+      const testsNothing =
+        isEssential(kind) && !effects.some((each) => each.bitten && isEssential(each.kind));
+      const level =
+        origin === 'default' && !testsNothing ? (expected.get(name) ?? 'default') : 'requested';
       if (!isMet) expected.set(name, level);
       seen.add(isMet ? 'met' : `${origin} ${level}`);
     }

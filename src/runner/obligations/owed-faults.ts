@@ -4,6 +4,7 @@ import type { NodeName } from '../../base/operation.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
 import { type Fault, type FaultReport, nameKind } from '../../nemesis/fault.ts';
 import { type Obligation, selectDecisive } from './obligation.ts';
+import { checkUpdateCount } from './owed-updates.ts';
 
 export interface OwedFault {
   /** The kind, or the name of a custom fault. */
@@ -24,10 +25,14 @@ export interface FaultEffect {
   readonly error?: string | undefined;
 }
 
+/** A run that planned any of these has tested almost nothing unless one of them took effect, even if they were defaults. */
+const ESSENTIAL_KINDS: readonly string[] = ['partition', 'kill', 'pause'];
+
 const TRY_AGAIN = 'try a longer --time-limit, another seed, or --allow-missing-faults';
 const START_SERVER = 'start the server itself as the command of a node';
 
 interface Need extends Pick<Obligation, 'level' | 'remedy'> {
+  readonly isRequested: boolean;
   readonly isSupported: boolean;
   readonly error: string | undefined;
 }
@@ -55,19 +60,25 @@ export function findMissingFaults(
 ): Obligation[] {
   const unmet = [...Map.groupBy(owed, nameOwed)].flatMap(([name, same]) => {
     const own = effects.filter((effect) => matches(same[0] as OwedFault, effect));
-    return hasTakenEffect(own) ? [] : { name, ...describeNeed(same, own) };
+    return hasTakenEffect(own)
+      ? []
+      : { name, kind: same[0]?.kind ?? name, ...describeNeed(same, own) };
   });
+  if (!effects.some(({ kind, bitten }) => bitten && ESSENTIAL_KINDS.includes(kind)))
+    for (const need of unmet)
+      if (need.isSupported && ESSENTIAL_KINDS.includes(need.kind)) need.level = 'requested';
   unmet.sort((a, b) => Number(a.isSupported) - Number(b.isSupported));
   const groups = Map.groupBy(unmet, ({ level, remedy }) => `${level} ${remedy}`);
   return [...groups.values()].flatMap((group) => {
     const missing = group.map(({ name }) => name);
+    const isRequested = group.every((each) => each.isRequested);
     const error = group.find((each) => each.error)?.error;
     return group.map(({ name, level, remedy, isSupported }) => ({
       name,
       level,
       reason: 'fault-not-applied',
       problem: isSupported
-        ? describeMissing(missing, level === 'requested', error)
+        ? describeMissing(missing, isRequested, error)
         : `no ${name} could be injected`,
       remedy,
       detail: { missing },
@@ -99,12 +110,21 @@ export interface BatchVerdict {
   readonly valid: Verdict['valid'];
   /** The kinds of faults that took effect in none of the runs. If the batch is valid, they were only defaults. */
   readonly toothless: readonly string[];
+  /** Why the batch is unknown, if its runs together have too few updates. */
+  readonly shortfall?: string;
 }
 
-export function qualifyBatch(valid: Verdict['valid'], unmet: readonly Obligation[]): BatchVerdict {
+/** `updates` is the number that succeeded in all runs together, if their strength depends on it. */
+export function qualifyBatch(
+  valid: Verdict['valid'],
+  unmet: readonly Obligation[],
+  updates?: number,
+): BatchVerdict {
+  const few = valid === true && updates !== undefined ? checkUpdateCount(updates) : undefined;
   return {
-    valid: selectDecisive(valid, unmet).length > 0 ? 'unknown' : valid,
+    valid: few !== undefined || selectDecisive(valid, unmet).length > 0 ? 'unknown' : valid,
     toothless: unmet.map(({ name }) => name),
+    ...(few && { shortfall: `${few.problem} (${few.remedy})` }),
   };
 }
 
@@ -119,8 +139,10 @@ function matches({ kind, nodes }: OwedFault, effect: FaultEffect): boolean {
 function describeNeed(same: readonly OwedFault[], effects: readonly FaultEffect[]): Need {
   const unsupported = same.find((each) => each.unsupported)?.unsupported;
   const miss = effects.find(isMiss);
+  const isRequested = same.some(({ origin }) => origin !== 'default');
   return {
-    level: same.some(({ origin }) => origin !== 'default') ? 'requested' : 'default',
+    level: isRequested ? 'requested' : 'default',
+    isRequested,
     isSupported: unsupported === undefined,
     error: (miss ?? effects.find((each) => each.error))?.error,
     remedy: unsupported ?? (miss === undefined ? TRY_AGAIN : START_SERVER),

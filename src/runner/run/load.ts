@@ -96,6 +96,7 @@ export class Load {
       minOps: plan.operations === undefined ? plan.minOps : undefined,
       endNs: plan.coverage ? expectEndNs(plan.faults, plan.coverage) : (episodesNs ?? endNs),
       episodes: episodesNs === undefined ? undefined : { ops: countEpisodeOps(plan), endNs },
+      limitNs: plan.timeLimitMs * 1e6,
       mixed: Object.keys(mix).filter((f) => mix[f] !== 0),
       estimate: plan.coverage && options.estimate,
       catchesUp: plan.coverage?.ops !== undefined,

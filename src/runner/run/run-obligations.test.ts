@@ -67,3 +67,29 @@ test('a system without failover may keep its leader', () => {
   const run = { updates: BUSY, faults: [fault('kill', 100)], leaderChanges: 0 };
   expect(qualifyPass(VALID, run, { canFailOver: false })).toBe(VALID);
 });
+
+test.each([
+  [19, true, 'unknown'],
+  [19, false, true],
+  [20, true, true],
+])('with %i updates and standsAlone %s, a run is %s', (succeeded, standsAlone, valid) => {
+  const run = { updates: { responded: 30, succeeded, contended: 9 }, faults: [] };
+  const verdict = qualifyPass(VALID, run, { standsAlone, allowMissingFaults: true });
+  expect(verdict.valid).toBe(valid);
+});
+
+test.each([
+  ['disconnect', false, 'unknown'],
+  ['disconnect', true, true],
+  ['pause', false, true],
+] as const)(
+  'if only %s of the default faults took effect, and allowMissingFaults is %s, a run is %s',
+  (kind, allowMissingFaults, valid) => {
+    const owedFaults = ['partition', 'kill', kind].map((each) => ({
+      kind: each,
+      origin: 'default',
+    }));
+    const run = { updates: BUSY, faults: [fault(kind, 100)] };
+    expect(qualifyPass(VALID, run, { owedFaults, allowMissingFaults }).valid).toBe(valid);
+  },
+);

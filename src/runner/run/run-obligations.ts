@@ -6,6 +6,7 @@ import { checkDataFaulted, checkDiskSteps } from '../obligations/fault-targets.t
 import { KINDS } from '../../nemesis/kinds.ts';
 import { findUnmet, type Obligation } from '../obligations/obligation.ts';
 import { findMissingFaults, listEffects, oweKinds } from '../obligations/owed-faults.ts';
+import { checkUpdateCount } from '../obligations/owed-updates.ts';
 import type { Plan } from '../plan/plan.ts';
 import { measureFaultMs } from './fault-record.ts';
 import { listUntried } from './coverage.ts';
@@ -15,6 +16,8 @@ import type { RunEvents } from './run-facts.ts';
 export interface Requirements {
   /** Whether the run may be valid even if a kind of fault never took effect (`--allow-missing-faults`). */
   readonly allowMissingFaults: boolean;
+  /** Whether too few updates make the verdict unknown. A batch or a hunt counts them as a whole, and a replay is exempt. */
+  readonly standsAlone?: boolean;
   /** By default, the run owes the kinds of the faults that it has recorded. */
   readonly owedFaults?: Plan['owedFaults'];
   readonly services?: Plan['services'];
@@ -32,8 +35,7 @@ export interface Requirements {
   readonly unmet?: readonly Obligation[] | undefined;
 }
 
-/** Fewer updates than this, or a smaller share of those that got a response, rarely expose a bug. */
-const MIN_UPDATES = 20;
+/** If a smaller share of the updates that got a response succeeds, they rarely expose a bug. */
 const MIN_SHARE = 0.05;
 const MIN_CONTENDED = 5;
 const MIN_FAILED_UPDATES = 20;
@@ -114,20 +116,19 @@ function checkVacuity(
 
 function checkUpdates(
   { updates }: RunEvents,
-  { needsContention }: Requirements,
+  { needsContention, standsAlone }: Requirements,
 ): Obligation | undefined {
   if (updates === undefined) return undefined;
   const { responded, succeeded, contended } = updates;
+  const few = checkUpdateCount(succeeded);
+  const level = few !== undefined && standsAlone === true ? 'requested' : 'default';
   if (succeeded < MIN_SHARE * responded)
     return describeShortfall(
       `only ${count(succeeded)} of ${count(responded)} updates changed any data`,
       'a lower --ops-per-key supplies fresh keys',
+      level,
     );
-  if (succeeded < MIN_UPDATES)
-    return describeShortfall(
-      `only ${plural(succeeded, 'update')} succeeded`,
-      'raise --ops or --time-limit',
-    );
+  if (few !== undefined) return { ...few, level };
   if (needsContention !== true || contended >= MIN_CONTENDED) return undefined;
   return describeShortfall(
     `only ${plural(contended, 'update')} overlapped with another on the same key`,

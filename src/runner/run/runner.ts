@@ -500,8 +500,7 @@ export class Runner {
   #onFault(record: FaultRecord, phase: 'start' | 'stop'): void {
     const { fault, nodes, error } = record;
     this.#sampleFault(record, phase);
-    this.#load.clients.race();
-    this.#load.clients.pacer.onFault?.(fault, nodes, phase);
+    this.#load.clients.onFault(fault, nodes, phase);
     if (phase === 'stop' && error !== undefined && KINDS[fault.kind].endsRunOnError)
       this.#stopWork();
   }

@@ -226,8 +226,9 @@ function toOptions(task: RunTask, abort: AbortSignal): FuzzRunOptions {
     store: task.dir,
     earlierSteps: task.earlierSteps,
     keep: 'never',
-    // The hunt as a whole must have effective faults, but not each of its runs.
+    // The hunt as a whole must have updates and effective faults, but not each of its runs.
     allowMissingFaults: true,
+    several: true,
     stopOnViolation: task.requests[0].test !== undefined,
     needsReplay: (anomalies) =>
       anomalies
