@@ -24,11 +24,11 @@ export async function findKnobFallback(
   // A given plan must keep its settings, and a given directory must keep the logs of the failed start.
   if (options.plan !== undefined || options.directory !== undefined) return { error };
   const { exit } = error;
-  if (getEffect('knobs', exit) === 'crash') return { error };
   const patterns = selectPanicPatterns(plan, setup.context);
   const [panic] = await findPanics(directory.nodes, patterns, [exit.node]);
   if (panic !== undefined)
     return { error: new UserError(error.message, `${error.hint}\n${describePanic(panic)}`) };
+  if (getEffect('knobs', exit) === 'crash') return { error };
   const hasRecurred = setup.unmet?.some(({ name }) => name === NAME) === true;
   const result = hasRecurred ? 'so this run has the default settings' : 'but not during the next';
   const unmet: Obligation = {
