@@ -13,10 +13,11 @@ const GRACE_NS = 5e9;
 
 /** Nothing can prove what has caused such a failure, so the run is unknown, and never passes. */
 export function excuseAbortedSocket({ faults, crashes, verdict }: RunFacts): Doubt | undefined {
+  if (verdict.valid !== false) return undefined;
   const abortsNs = faults.flatMap(({ counters, startNs = 0 }) =>
     counters['socketsAborted'] ? startNs : [],
   );
-  if (verdict.valid !== false || abortsNs.length === 0) return undefined;
+  if (abortsNs.length === 0) return undefined;
   const followsAbort = (exit: TimedExit): boolean =>
     getEffect('abort', exit) === 'unknown' &&
     abortsNs.some((ns) => exit.timeNs >= ns && exit.timeNs < ns + GRACE_NS);
