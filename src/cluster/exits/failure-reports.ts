@@ -78,10 +78,11 @@ const FRAMES: readonly RegExp[] = [
   /\[0x[\da-f]+\]$|\{line, ?\d+\}| at \S+ line \d+|^Node\.js v\d/,
   /(?:stack ?trace|backtrace|traceback|call ?stack)\b.{0,30}:\s*$/i,
 ];
-/** Matches the first frames of a stack trace of the JVM, Node, .NET, Ruby or Python, and then the other ones. */
+/** These patterns match the first frames of a stack trace or the first nested properties of Node's error, and then the others. */
 const LONG_TRACES: readonly RegExp[] = [
   /^((?:[ \t]+(?:at|from) .*\n){4})(?:[ \t]+(?:at|from) .*\n)+/gm,
   /^(([ |]*) {2}File ".*\n(?:\2 {2}.*\n){8})(?:\2 {2}.*\n)+(?=\2 {2}File ")/gm,
+  /^((?: {4,}[^\s|+].*\n){20})(?: {4,}[^\s|+].*\n)+/gm,
 ];
 
 /** Omits the middle frames of long stack traces, so that the end of a log still has their errors. */

@@ -124,6 +124,10 @@ test.each([
     'Ruby',
     `a.rb:1:in 'f': undefined method (NoMethodError)\n${"\tfrom a.rb:1:in 'g'\n".repeat(280)}`,
   ],
+  [
+    'Node',
+    `  ^\nTypeError: x {\n  client: {\n${'    key: 1,\n'.repeat(300)}  }\n}\nNode.js v24.0.0\n`,
+  ],
 ])('a long trace of %s still shows its programming error', (_, text) => {
   const dir = mkdtempSync(join(tmpdir(), 'hermes-node-'));
   onTestFinished(() => rmSync(dir, { recursive: true }));
