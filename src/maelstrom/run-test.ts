@@ -1,6 +1,7 @@
 /** Runs a test from node start-up to the verdict. */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { raceAbort } from '../base/aborted.ts';
 import { random } from '../base/random.ts';
 import { Worker } from './clients/worker.ts';
@@ -66,6 +67,8 @@ export interface TestResult extends Analysis {
   readonly lost: number;
   /** The longest time in ms by which a message was delivered late because the hermes process was busy. */
   readonly lateMs: number;
+  /** The longest stall of hermes' event loop, in ms. */
+  readonly stallMs: number;
 }
 
 export async function runTest(options: RunOptions, hooks: TestHooks): Promise<TestResult> {
@@ -87,6 +90,7 @@ class Test {
   readonly #bed: TestBed;
   /** This controller stops the workload when a node exits unexpectedly. */
   readonly #crash = new AbortController();
+  readonly #loopDelay = monitorEventLoopDelay();
   #phase: Progress['phase'] = 'start';
   #phaseBegan = performance.now();
 
@@ -106,12 +110,14 @@ class Test {
   async run(): Promise<TestResult> {
     const { abort } = this.#hooks;
     const timer = setInterval(() => this.#reportProgress(), 1000);
+    this.#loopDelay.enable();
     try {
       this.#bed.log(`Running test: ${JSON.stringify(this.#options.test)}`);
       // An abort does not wait for the requests in flight.
       return await (abort ? raceAbort(this.#runPhases(), abort) : this.#runPhases());
     } finally {
       clearInterval(timer);
+      this.#loopDelay.disable();
       await this.#bed.close();
     }
   }
@@ -119,6 +125,7 @@ class Test {
   async #runPhases(): Promise<TestResult> {
     await this.#bed.nodes.start(this.#options.test.nodes);
     const { load, plan } = await this.#load();
+    const stallMs = this.#loopDelay.max / 1e6;
     this.#enter('checking');
     const { history, broken, crashed, journal, network } = this.#bed;
     const analysis = checkTest({
@@ -130,7 +137,7 @@ class Test {
     writeTest(this.#options.dir, { test: this.#options.test, plan, analysis, broken });
     const { lost } = journal.traffic;
     const { worstDelayMs: lateMs } = network;
-    return { ...analysis, dir: this.#options.dir, crashed, plan, load, lost, lateMs };
+    return { ...analysis, dir: this.#options.dir, crashed, plan, load, lost, lateMs, stallMs };
   }
 
   async #load(): Promise<{ load: Load; plan: TestPlan }> {

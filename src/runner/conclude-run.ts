@@ -11,6 +11,7 @@ import type { Recording } from './run/record-run.ts';
 import { findLongOutage } from './run/long-outage.ts';
 import { findPanicExcuses } from './run/damaged-nodes.ts';
 import { decideRunVerdict, mustServe } from './run/run-verdict.ts';
+import { nameOwnStall } from './run/own-stall.ts';
 import type { Panic } from './run/panics.ts';
 import { suggestLeaderOnly } from './run/leader-only-hint.ts';
 import { readLogExcerpt } from './run/log-excerpt.ts';
@@ -98,8 +99,7 @@ export async function concludeRun(
     runRecord,
     events: history.events,
     workload: context.workload,
-    // There is no event loop delay in virtual time.
-    loopDelay: plan.sim === undefined ? loopDelay : { p50Ms: 0, p99Ms: 0, maxMs: 0 },
+    loopDelay,
     traceHash,
     directory,
     again:
@@ -139,7 +139,7 @@ export async function concludeRun(
 /** Combines the verdict of the checkers with what else happened in the run, and adds hints and evidence to its text. */
 function decideVerdict(
   checked: Verdict,
-  { runRecord, history }: Recording,
+  { runRecord, history, loopDelay }: Recording,
   fromLogs: Pick<RunContext, 'panics' | 'spaceReports'>,
   { plan, options, setup: { context, extensions, unmet } }: StartedRun,
 ): Verdict {
@@ -173,7 +173,7 @@ function decideVerdict(
     runVerdict,
   );
   const hinted = explainVerdict(suggestLeaderOnly(amended, plan, runRecord), plan, context);
-  return nameDiskSteps(hinted, runRecord, history);
+  return nameOwnStall(nameDiskSteps(hinted, runRecord, history), loopDelay.maxMs);
 }
 
 async function collectPanics(

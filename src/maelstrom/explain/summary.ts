@@ -1,5 +1,6 @@
 /** Formats the summary of a test: why it failed, how it compares with a challenge's limits, and any caveats. */
 import { drawText } from '../../base/diagram/draw-text.ts';
+import { describeOwnStall } from '../../base/own-stall.ts';
 import { wrap } from '../../base/wrap.ts';
 import type { LimitResult } from '../challenges.ts';
 import type { Valid } from '../checkers/results.ts';
@@ -66,7 +67,7 @@ function drawProblem(
 }
 
 /** The measurements of a run that are not stored with the test, so that `maelstrom analyze` cannot report them. */
-export interface RunFacts extends Pick<TestResult, 'lost' | 'load' | 'lateMs'> {
+export interface RunFacts extends Pick<TestResult, 'lost' | 'load' | 'lateMs' | 'stallMs'> {
   readonly options: TestOptions;
   /** Whether the recovery period before the final reads was shortened. */
   readonly quick?: boolean;
@@ -75,7 +76,7 @@ export interface RunFacts extends Pick<TestResult, 'lost' | 'load' | 'lateMs'> {
 /** Returns warnings about conditions that limit what the run shows, such as partitions that dropped no messages. */
 export function listCaveats(
   { history, valid }: Pick<Analysis, 'history' | 'valid'>,
-  { options, lost, load, lateMs, quick }: RunFacts,
+  { options, lost, load, lateMs, stallMs, quick }: RunFacts,
 ): string[] {
   const remarks: string[] = [];
   if (options.nemesis.includes('partition') && options.nodes.length > 1 && lost === 0) {
@@ -92,6 +93,8 @@ export function listCaveats(
     remarks.push(
       `This machine was overloaded: messages were delivered up to ${Math.round(lateMs)} ms late, which inflates the latencies.`,
     );
+  const stall = describeOwnStall(stallMs);
+  if (valid !== true && stall !== undefined) remarks.push(stall);
   if (quick === true && valid === false && history.some(({ final }) => final))
     remarks.push(
       'The recovery period before the final reads was shortened. Nodes that gossip infrequently may not have converged; allow the full period.',

@@ -1,5 +1,7 @@
 /** Runs a plan on a started system, and writes its history and its node events. */
 import { monitorEventLoopDelay } from 'node:perf_hooks';
+import { describeOwnStall } from '../../base/own-stall.ts';
+import { UserError } from '../../base/user-error.ts';
 import { raceAbort } from '../../base/aborted.ts';
 import { OnlineChecker } from '../../checkers/online/online-checker.ts';
 import { openWriter } from '../../history/batch-writer.ts';
@@ -107,7 +109,8 @@ export async function recordRun(
     onViolation: (seen) => observer.onViolation?.(seen),
   });
   const delay = monitorEventLoopDelay({ resolution: 5 });
-  if (!run.savesCpu) delay.enable();
+  // There is no event loop delay in virtual time.
+  if (!run.savesCpu && plan.sim === undefined) delay.enable();
   if (plan.initialCheck !== undefined) observer.onPhase?.('initial check of the client');
   const attempts = new BestEffort();
   const removeAbortListener = onAbort(options, runner);
@@ -126,6 +129,11 @@ export async function recordRun(
       complete,
       attempts,
     };
+  } catch (error) {
+    // The first calls of a test file end the run if they time out.
+    const stall = describeOwnStall(summarizeDelay(delay).maxMs);
+    if (stall === undefined || !(error instanceof UserError)) throw error;
+    throw new UserError(error.message, `${error.hint ?? ''} ${stall}`.trim());
   } finally {
     removeAbortListener();
     delay.disable();
