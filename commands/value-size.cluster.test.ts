@@ -74,17 +74,14 @@ test.runIf(isInstalled('redis-server'))('Redis evicts no key if no payload fits'
   expect(await send('KEYS', '*')).toBe('mine');
 });
 
-test.runIf(isInstalled('redis-server'))(
-  'without a limit, the total is printed first (nightly)',
-  async () => {
-    const { flags } = await startRedis('0');
-    const { code, output } = await fuzz(
-      `${flags} --ops 200 --mix read=1,write=1 --value-size 10000`,
-    );
-    expect(code, output).toBe(0);
-    expect(output).toMatch(/may write about 1 MB .* valid/);
-  },
-);
+test.runIf(isInstalled('redis-server'))('without a limit, the budget is fixed', async () => {
+  const { send, flags } = await startRedis('0');
+  const { code, output } = await fuzz(`${flags} --ops 200 --concurrency 30 --value-size 1000000`);
+  expect([code, output]).toEqual([0, expect.stringContaining('may use only 32 MB')]);
+  // A compare-and-set also sends the value that it expects.
+  const [, received] = /total_net_input_bytes:(\d+)/.exec(await send('INFO', 'stats')) ?? [];
+  expect(Number(received)).toBeLessThan(64_000_000);
+});
 
 test.runIf(isInstalled('etcd'))('etcd keeps half of its quota', async () => {
   const { url, flags } = await startEtcd();

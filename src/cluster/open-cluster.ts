@@ -8,6 +8,7 @@ import { setLongTimeout, withTimeout } from '../base/timers.ts';
 import { aborted } from '../base/aborted.ts';
 import { targetError } from '../base/client-error.ts';
 import { fromKeys } from '../base/from-keys.ts';
+import { given } from '../base/given.ts';
 import { plural } from '../base/format.ts';
 import type { NodeName } from '../base/operation.ts';
 import { UserError } from '../base/user-error.ts';
@@ -105,21 +106,30 @@ export async function openCluster(
 }
 
 /**
- * Attaches to a running cluster as a `System` whose `stop` leaves it running. `run` is the key prefix for its clients.
+ * Attaches to a running cluster as a `System` whose `stop` leaves it running. `run` is the key prefix for its clients, and
+ * `stop` removes the data of that run.
  */
 export async function attachCluster(
   name: string,
-  target: Target,
+  baseTarget: Target,
   timing: Timing = {},
   run?: string,
+  isolatesRuns = false,
 ): Promise<ClusterSystem> {
   const client = await requireSupervisor(name);
   const { nodes, left, capabilities, layout, startupMs } = await client.call('describe', {});
   await client.call('events', {});
-  const all = clientNodes(run === undefined ? nodes : nodes.map((node) => ({ ...node, run })));
+  // In a Compose project, each run creates its own tables. Another cluster has been set up already.
+  const needsSetup = run !== undefined && (layout !== undefined || isolatesRuns);
+  const isShared = needsSetup && layout === undefined;
+  const all = clientNodes(nodes).map((node) => ({
+    ...node,
+    ...given({ run, sharedWith: isShared ? node.run : undefined }),
+  }));
+  // Without a `setup` of this run, `teardown` could remove the tables that later runs need.
+  const { teardown: _, ...withoutTeardown } = baseTarget;
+  const target = withDefaultTeardown(needsSetup ? baseTarget : withoutTeardown);
   const infos = await listMembers(target, all, left);
-  // In a Compose project, each run creates its own tables.
-  const needsSetup = layout !== undefined && run !== undefined;
   if (needsSetup)
     await setUp(target, infos).catch((error: unknown) => {
       client.close();
@@ -133,7 +143,7 @@ export async function attachCluster(
     capabilities,
     startupMs,
     ...timing,
-    ...(needsSetup && target.teardown && { teardown: () => tearDown(target, infos) }),
+    ...(run !== undefined && target.teardown && { teardown: () => tearDown(target, infos) }),
   });
 }
 

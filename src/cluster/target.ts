@@ -31,7 +31,8 @@ export interface Target<V = Value> {
   readonly maxValueBytes?: number | undefined;
   /**
    * Returns the bytes that the node can still store before it rejects writes or evicts data, or undefined or Infinity
-   * if it has no limit. On nodes that the run did not start, `--value-size` uses at most half of the smallest result.
+   * if it has no limit. On nodes that the run did not start, `--value-size` uses at most half of the smallest result, or
+   * 32 MB without one.
    */
   freeBytes?(node: NodeInfo, signal: AbortSignal): Promise<number | undefined>;
   /** Replaces the defaults of the flags with these names, unless the workload does. */
@@ -59,7 +60,7 @@ export interface Target<V = Value> {
   setup?(nodes: readonly NodeInfo[], signal: AbortSignal): Promise<void>;
   /**
    * Removes the data that this run created, and nothing else. It is called at the end of a run on nodes that hermes
-   * did not start (`--address`), even if `setup` or the run failed.
+   * did not start (`--address`, or `--cluster` with `isolatesRuns`), even if `setup` or the run failed.
    */
   teardown?(nodes: readonly NodeInfo[], signal: AbortSignal): Promise<void>;
   /**

@@ -14,6 +14,7 @@ import {
   createStreams,
   deleteConsumer,
   deleteStreams,
+  purgeSubjects,
   findLeader,
   getStreams,
   requireCurrent,
@@ -122,8 +123,9 @@ export function natsClient(
     },
     teardown: (nodes, signal) =>
       onAnyNode(nodes, async (node) => {
-        if (node.sharedWith === undefined) await withStreams(node, signal, deleteStreams);
-        else if (usesQueue) await withStreams(node, signal, deleteConsumer);
+        if (node.sharedWith === undefined) return withStreams(node, signal, deleteStreams);
+        if (usesQueue) await withStreams(node, signal, deleteConsumer);
+        await withStreams(node, signal, purgeSubjects);
       }),
     maintenance: { 'stream-update': (node, signal) => withStreams(node, signal, updateStreams) },
     leader(nodes) {

@@ -131,6 +131,12 @@ export async function deleteConsumer(
   );
 }
 
+/** Removes the messages of one run from the streams that it shares with others. */
+export async function purgeSubjects(connection: NatsConnection, streams: Streams): Promise<void> {
+  for (const { name, prefix } of [streams.bucket, streams.log, streams.queue])
+    await requestJson(connection, `$JS.API.STREAM.PURGE.${name}`, { filter: `${prefix}.>` }, ADMIN);
+}
+
 export async function deleteStreams(connection: NatsConnection, streams: Streams): Promise<void> {
   for (const { name } of [streams.bucket, streams.log, streams.queue])
     await requestJson(connection, `$JS.API.STREAM.DELETE.${name}`, undefined, ADMIN).catch(

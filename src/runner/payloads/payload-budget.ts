@@ -19,7 +19,8 @@ const BUFFERS_PER_VALUE = 2;
 export class PayloadBudget {
   limitBytes = Infinity;
   hasDeclined = false;
-  readonly #options: BudgetOptions;
+  valuesInFlight: number;
+  readonly #hasLists: boolean;
   /**
    * The size of each payload or list of payloads, or 0 if it was declined. Every decision is final, because a
    * compare-and-set must expect a value in the form in which it was written, and a list may need elements of one width.
@@ -29,8 +30,9 @@ export class PayloadBudget {
   #storedBytes = 0;
   #largestBytes = 0;
 
-  constructor(options: BudgetOptions) {
-    this.#options = options;
+  constructor({ valuesInFlight, hasLists }: BudgetOptions) {
+    this.valuesInFlight = valuesInFlight;
+    this.#hasLists = hasLists;
   }
 
   /**
@@ -39,7 +41,7 @@ export class PayloadBudget {
    */
   admit(key: Value, id: number, bytes: number, isStored: boolean): boolean {
     if (this.limitBytes === Infinity) return true;
-    const { hasLists } = this.#options;
+    const hasLists = this.#hasLists;
     const name = JSON.stringify(hasLists ? key : [key, id]);
     const earlier = this.#sizes.get(name);
     if (earlier === 0 || (earlier !== undefined && !isStored)) return earlier > 0;
@@ -55,7 +57,7 @@ export class PayloadBudget {
   #reserve(bytes: number, isStored: boolean): boolean {
     const storedBytes = this.#storedBytes + (isStored ? OVERHEAD_FACTOR * bytes : 0);
     const largestBytes = Math.max(this.#largestBytes, bytes);
-    const bufferBytes = BUFFERS_PER_VALUE * this.#options.valuesInFlight * largestBytes;
+    const bufferBytes = BUFFERS_PER_VALUE * this.valuesInFlight * largestBytes;
     if (storedBytes + bufferBytes > this.limitBytes) return false;
     this.#storedBytes = storedBytes;
     this.#largestBytes = largestBytes;

@@ -1,6 +1,6 @@
 /** Keeps the payloads of a run from filling a store that outlives it, and reports what that has cost the run. */
 import { outlivesRun } from '../../base/deployment-facts.ts';
-import { count, formatBytes } from '../../base/format.ts';
+import { formatBytes } from '../../base/format.ts';
 import { withTimeout } from '../../base/timers.ts';
 import type { System } from '../../cluster/system.ts';
 import type { Target } from '../../cluster/target.ts';
@@ -12,7 +12,6 @@ import type { PlanContext } from '../plan/plan-context.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { RunControls, RunExtension } from './run-extension.ts';
 import { OVER_BUDGET, PayloadBudget } from '../payloads/payload-budget.ts';
-import { MIXED_MEAN_BYTES } from '../payloads/payload-codec.ts';
 import { type PayloadMeter, WRITES } from '../payloads/with-payloads.ts';
 
 /** The runs of a batch share this, because each could otherwise take half of what the earlier ones have left. */
@@ -24,6 +23,8 @@ export interface SpaceReserve {
 const TIMEOUT_MS = 5000;
 /** The initial check of the client must leave most of a small budget to the workload. */
 const INITIAL_CHECK_SHARE = 0.25;
+/** The budget in a store that reports no limit, whose disk or memory may still be nearly full. */
+const FIXED_BUDGET_BYTES = 32_000_000;
 const LARGE_VALUES = 'large values';
 
 /** Returns the guard that a run needs, if any. The context decides, because a stored plan may be replayed on other nodes. */
@@ -50,7 +51,8 @@ class SpaceGuard implements RunExtension, PayloadMeter {
   readonly #plan: Plan;
   readonly #target: Target;
   readonly #reserve: SpaceReserve;
-  #limitBytes = Infinity;
+  #limitBytes = FIXED_BUDGET_BYTES;
+  #isFixed = true;
   #run: RunControls | undefined;
 
   constructor(plan: Plan, workload: Workload, target: Target, reserve: SpaceReserve) {
@@ -65,9 +67,13 @@ class SpaceGuard implements RunExtension, PayloadMeter {
 
   async prepare({ infos = [] }: System): Promise<void> {
     const free = Math.min(...(await Promise.all(infos.map((node) => this.#readFreeBytes(node)))));
-    if (free === Infinity) return;
-    this.#reserve.bytes ??= free / 2;
-    this.#limitBytes = Math.max(0, Math.min(free / 2, free - this.#reserve.bytes));
+    this.#isFixed = free === Infinity;
+    // The buffers of connections matter only where they count toward a limit.
+    if (this.#isFixed) this.budget.valuesInFlight = 0;
+    else {
+      this.#reserve.bytes ??= free / 2;
+      this.#limitBytes = Math.max(0, Math.min(free / 2, free - this.#reserve.bytes));
+    }
     this.budget.limitBytes = INITIAL_CHECK_SHARE * this.#limitBytes;
   }
 
@@ -77,12 +83,6 @@ class SpaceGuard implements RunExtension, PayloadMeter {
     this.hasRead = false;
     this.budget.hasDeclined = false;
     this.budget.limitBytes = this.#limitBytes;
-    if (this.#limitBytes !== Infinity) return;
-    const { system, ops } = this.#plan;
-    const total = `${formatBytes(estimateBytes(this.#plan))} in ${count(ops)} operations`;
-    run.announce([
-      `warning this run may write about ${total}, and it is unknown whether ${system} has that much space`,
-    ]);
   }
 
   onOperation({ type, index, f, key, error }: HistoryEvent): void {
@@ -114,7 +114,7 @@ class SpaceGuard implements RunExtension, PayloadMeter {
         reason: 'nothing-to-check',
         problem: `No large value was written and read${cause}`,
         remedy: hasDeclined
-          ? 'lower --value-size or --concurrency, or give the store more space'
+          ? `lower --value-size${this.#isFixed ? '' : ' or --concurrency, or give the store more space'}`
           : 'raise --ops, and check that --mix includes writes and reads',
       },
     ];
@@ -135,16 +135,10 @@ class SpaceGuard implements RunExtension, PayloadMeter {
   }
 
   #describeLimit(): string {
-    const bytes = formatBytes(this.#limitBytes);
-    return `large values may use only ${bytes}, at most half of the free space of ${this.#plan.system}`;
+    const { system } = this.#plan;
+    const basis = this.#isFixed
+      ? `as ${system} reports no limit`
+      : `at most half of the free space of ${system}`;
+    return `large values may use only ${formatBytes(this.#limitBytes)}, ${basis}`;
   }
-}
-
-function estimateBytes({ ops, workload }: Plan): number {
-  const { payloads, valueBytes, mix, txnLength = 1 } = workload;
-  const sum = (names: readonly string[]): number => names.reduce((n, f) => n + (mix[f] ?? 0), 0);
-  // A user's workload may have other names in its mix.
-  const share = sum(WRITES) / sum(Object.keys(mix)) || 1;
-  const bytes = payloads?.bytes ?? valueBytes;
-  return ops * share * txnLength * (payloads?.mixed ? Math.min(bytes, MIXED_MEAN_BYTES) : bytes);
 }

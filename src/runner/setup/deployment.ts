@@ -80,7 +80,7 @@ export async function withSurvey(request: SurveyedRequest): Promise<SurveyedRequ
 /** Returns the deployment that the request selects. Throws a `UserError` if the runtime or cluster is unavailable. */
 export async function resolveDeployment(
   request: SurveyedRequest,
-  { target: probe, simulator }: Subject,
+  { target: probe, simulator, isolatesRuns }: Subject,
   workload: Workload,
   companion: string | undefined,
 ): Promise<Deployment> {
@@ -91,7 +91,8 @@ export async function resolveDeployment(
   if (request.compose !== undefined)
     return composeCluster({ ...request, compose: request.compose, companion }, probe);
   if (request.address !== undefined) return externalCluster(request.address, probe);
-  if (request.cluster !== undefined) return runningCluster(request, request.cluster, probe);
+  if (request.cluster !== undefined)
+    return runningCluster(request, request.cluster, probe, isolatesRuns);
   if (requestsSimulator(request)) return simulatedCluster(request, workload, simulator);
   return newCluster(request, probe);
 }
@@ -214,6 +215,7 @@ async function runningCluster(
   request: PlanRequest,
   name: string,
   target: Target,
+  isolatesRuns: boolean | undefined,
 ): Promise<Deployment> {
   const attached = await attachCluster(name, target);
   const { nodes, capabilities } = attached;
@@ -230,7 +232,8 @@ async function runningCluster(
         copied: [],
       },
     }),
-    open: (plan, runTarget, { run }) => attachCluster(name, runTarget, getTiming(plan), run),
+    open: (plan, runTarget, { run }) =>
+      attachCluster(name, runTarget, getTiming(plan), run, isolatesRuns),
   };
 }
 
