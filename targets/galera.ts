@@ -125,6 +125,7 @@ function galera(mode: string): Target {
     }),
     // Galera replicates OPTIMIZE TABLE as a schema change, during which it does not promise to tolerate a crash.
     maintenance: { 'flush-logs': flushLogs, 'resize-redo-log': resizeRedoLog },
+    passwordVariable: 'MYSQL_PWD',
     program,
     ready: checkNode,
     async setup(nodes, signal) {

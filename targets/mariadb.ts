@@ -55,6 +55,11 @@ const MODES = [
 
 const BINLOG_OPTIONS = { 'log-bin': 'binlog', 'sync-binlog': 1 };
 
+/** The accounts of a new installation accept only the Unix socket. The first statement loads the grant tables. */
+const CREATE_ROOT = `echo "FLUSH PRIVILEGES;
+GRANT ALL ON *.* TO root@'%' IDENTIFIED BY '$MYSQL_PWD' WITH GRANT OPTION;" |
+mariadbd --no-defaults --bootstrap --debug-no-sync --silent-startup "$1"`;
+
 export const INNODB_KNOBS: Knobs = {
   redoLog: [{ args: ['--innodb-log-file-size=4M'] }],
   flushing: [
@@ -89,6 +94,7 @@ function mariadb(mode: string): Target {
       'resize-redo-log': resizeRedoLog,
       optimize: optimizeTable,
     },
+    passwordVariable: 'MYSQL_PWD',
     program: (node) => mariadbProgram(node, hasBinlog ? BINLOG_OPTIONS : {}),
     ready: async (node, signal) => (await MysqlClient.open(node, signal)).close(),
     setup: createTable,
@@ -101,7 +107,7 @@ function mariadb(mode: string): Target {
 
 /** Returns the program of a MariaDB server with these additional options. */
 export function mariadbProgram(
-  { listen, dataDir }: NodeInfo,
+  { listen, dataDir, password = '' }: NodeInfo,
   options: Readonly<Record<string, string | number>> = {},
 ): Program & { readonly before: readonly (readonly string[])[] } {
   const all = {
@@ -119,12 +125,16 @@ export function mariadbProgram(
   // Without `--debug-no-sync`, installation would spend seconds on about a thousand fsync calls. Skipping them is safe
   // because hermes syncs the disks after the set-up.
   const install = ['mariadb-install-db', '--no-defaults', '--skip-test-db', '--debug-no-sync'];
+  const datadir = `--datadir=${dataDir}/db`;
   return {
     command: 'mariadbd',
-    args: ['--no-defaults', '--skip-grant-tables', ...flags],
-    before: [[...install, `--datadir=${dataDir}/db`]],
+    args: ['--no-defaults', ...flags],
+    before: [
+      [...install, datadir],
+      ['sh', '-c', CREATE_ROOT, 'sh', datadir],
+    ],
     notAsRoot: true,
     // Each node has its own TMPDIR, because temporary files are named after the pid, which two nodes may share.
-    env: { TMPDIR: dataDir },
+    env: { TMPDIR: dataDir, MYSQL_PWD: password },
   };
 }

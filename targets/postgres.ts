@@ -161,6 +161,7 @@ function postgres(mode: string): Target {
     survives: { data: 'disk' },
     knobs: listKnobs,
     maintenance: MAINTENANCE,
+    passwordVariable: 'PGPASSWORD',
     program: (node) => program(node, mode === 'synchronous'),
     ready: async (node, signal) => (await PostgresClient.open(node, signal)).close(),
     async setup(nodes, signal) {
@@ -214,15 +215,16 @@ async function execute(node: Endpoint, statement: string, signal: AbortSignal): 
   );
 }
 
-function program({ name, places = [] }: NodeInfo, synchronous: boolean): Program {
+function program({ name, places = [], password = '' }: NodeInfo, synchronous: boolean): Program {
   const self = places.find((node) => node.name === name) as NodePlace;
   const source = places[0] as NodePlace;
   const conninfo = `host=${source.host} port=${source.ports['client']} user=postgres`;
   const isPrimary = self === source;
   // Small WAL segments are quicker to create and to copy, especially on the file system that injects disk faults.
   const initdbScript =
-    'initdb -D data -A trust -U postgres --no-sync --wal-segsize=1 && ' +
-    "echo 'host all,replication all all trust' >> data/pg_hba.conf";
+    '(umask 077 && echo "$PGPASSWORD" > password) && ' +
+    'initdb -D data -A scram-sha-256 -U postgres --pwfile=password --no-sync --wal-segsize=1 && ' +
+    "rm password && echo 'host all,replication all all scram-sha-256' >> data/pg_hba.conf";
   const baseBackup = `pg_basebackup -D data -R -c fast --no-sync -d '${conninfo}'`;
   const baseBackupScript = `until ${baseBackup}; do rm -rf data; sleep 0.2; done`;
   const settings = {
@@ -255,13 +257,14 @@ function program({ name, places = [] }: NodeInfo, synchronous: boolean): Program
     // operator or a service script such as Debian's `pg_ctlcluster` to remove the file.
     beforeEach: [['sh', '-c', '[ -s data/postmaster.pid ] || rm -f data/postmaster.pid']],
     notAsRoot: true,
+    env: { PGPASSWORD: password },
   };
 }
 
 /** Returns the client address of the primary. */
-function primaryAddress({ places = [] }: NodeInfo): Endpoint {
+function primaryAddress({ places = [], password }: NodeInfo): Endpoint {
   const { name, outside, ports } = places[0] as NodePlace;
-  return { name, host: outside, port: ports['client'] as number };
+  return { name, host: outside, port: ports['client'] as number, password };
 }
 
 async function connect(node: NodeInfo, mode: string, signal: AbortSignal): Promise<Client> {

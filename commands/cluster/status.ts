@@ -13,11 +13,21 @@ export default class ClusterStatusCommand extends HermesCommand {
   static override flags = {
     name: Flags.string({ summary: 'cluster name (default: all clusters)' }),
     watch: Flags.boolean({ summary: 'refresh every second', default: false }),
+    password: Flags.boolean({
+      summary: 'print only the password of a database that hermes started',
+      exclusive: ['watch'],
+    }),
   };
 
   async run(): Promise<object> {
     const { flags } = await this.parse(ClusterStatusCommand);
     this.exitWhenOutputCloses();
+    if (flags.password) {
+      const { fetchPassword } = await import('../../src/cli/cluster/password.ts');
+      const password = await fetchPassword(flags.name ?? 'default');
+      this.log(password);
+      return { password };
+    }
     const { fetchReports, watchReports } = await import('../../src/cli/cluster/watch.ts');
     if (this.jsonEnabled()) {
       const reports = await fetchReports(flags.name);

@@ -26,7 +26,7 @@ restart() {
 }
 
 signal() { kill "-$1" "$(cat "$dir/$2.pid")"; }
-sql() { mariadb --no-defaults --socket="$dir/$1.sock" --user=root --connect-timeout=2 -Nse "$2"; }
+sql() { mariadb --no-defaults --socket="$dir/$1.sock" --user="$(id -un)" --connect-timeout=2 -Nse "$2"; }
 
 # Usage: await NODE STATUS_VARIABLE VALUE
 await() {
@@ -55,7 +55,7 @@ wsrep-cluster-address=gcomm://127.0.0.1:24221,127.0.0.1:24222,127.0.0.1:24223
 wsrep-node-address=127.0.0.1:2422$node
 wsrep-sst-receive-address=127.0.0.1:2424$node
 END
-  mariadb-install-db --no-defaults --datadir="$dir/$node" --auth-root-authentication-method=normal >/dev/null
+  mariadb-install-db --no-defaults --datadir="$dir/$node" --skip-test-db >/dev/null
   start $node "$([ $node != 1 ] || echo --wsrep-new-cluster)"
   await $node wsrep_local_state_comment Synced
 done

@@ -9,7 +9,10 @@ dir=$(mktemp -d)
 cd "$dir"
 trap 'pg_ctl stop --silent --mode immediate --pgdata data; rm -rf "$dir"' EXIT
 
-initdb --pgdata data --username postgres --auth trust >initdb.log
+PGPASSWORD=$(od -An -N16 -tx1 /dev/urandom | tr -d ' ')
+export PGPASSWORD
+echo "$PGPASSWORD" >"$dir/password"
+initdb --pgdata data --username postgres --auth scram-sha-256 --pwfile "$dir/password" >initdb.log
 pg_ctl start --silent --pgdata data --log server.log \
   --options '-c port=54101 -c listen_addresses=127.0.0.1 -c unix_socket_directories='
 npm install --prefix . --cache npm-cache --silent "pg-boss@${1:-12.40.0}"

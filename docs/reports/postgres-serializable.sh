@@ -9,7 +9,10 @@ set -eu
 dir=$(mktemp -d)
 export PGUSER=postgres PGHOST=127.0.0.1 PGPORT=54103 PGDATABASE=postgres
 trap 'pg_ctl stop --silent --mode immediate --pgdata "$dir/data"; rm -rf "$dir"' EXIT
-initdb --pgdata "$dir/data" --username postgres --auth trust >"$dir/initdb.log"
+PGPASSWORD=$(od -An -N16 -tx1 /dev/urandom | tr -d ' ')
+export PGPASSWORD
+echo "$PGPASSWORD" >"$dir/password"
+initdb --pgdata "$dir/data" --username postgres --auth scram-sha-256 --pwfile "$dir/password" >"$dir/initdb.log"
 pg_ctl start --silent --wait --pgdata "$dir/data" --log "$dir/log" --options "-c port=$PGPORT \
   -c listen_addresses=127.0.0.1 -c unix_socket_directories= -c max_locks_per_transaction=5000"
 

@@ -20,7 +20,10 @@ stop() {
 }
 trap stop EXIT
 
-initdb --pgdata "$dir/primary" --username postgres --auth trust >"$dir/initdb.log"
+PGPASSWORD=$(od -An -N16 -tx1 /dev/urandom | tr -d ' ')
+export PGPASSWORD
+echo "$PGPASSWORD" >"$dir/password"
+initdb --pgdata "$dir/primary" --username postgres --auth scram-sha-256 --pwfile "$dir/password" >"$dir/initdb.log"
 start primary 54101
 pg_basebackup --pgdata "$dir/standby" --write-recovery-conf --checkpoint fast --dbname port=54101
 start standby 54102

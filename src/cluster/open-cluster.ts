@@ -3,7 +3,7 @@
  * caller aborts, everything is torn down before the error is thrown.
  */
 import { resolve } from 'node:path';
-import { randomInt } from 'node:crypto';
+import { randomBytes, randomInt } from 'node:crypto';
 import { setLongTimeout, withTimeout } from '../base/timers.ts';
 import { aborted } from '../base/aborted.ts';
 import { targetError } from '../base/client-error.ts';
@@ -91,6 +91,10 @@ export async function openCluster(
     frames: getFramesSpec(target),
     target: getSpec(target),
     secret: getSecret(target),
+    // The servers of a user's deployment have their own passwords.
+    password:
+      target.passwordVariable &&
+      (settings.layout ? process.env[target.passwordVariable] : randomBytes(16).toString('hex')),
   };
   for (let attempt = 1; ; attempt++) {
     const skipBlocks = attempt === 1 ? 0 : randomInt(1, 40);

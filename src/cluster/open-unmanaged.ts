@@ -26,9 +26,9 @@ export const UNMANAGED_CAPABILITIES: Capabilities = fromKeys(FAULT_KINDS, () => 
 export function parseAddresses(
   addresses: string,
   run: string,
-  target: Pick<Target, 'ports'>,
+  target: Pick<Target, 'ports' | 'passwordVariable'>,
 ): readonly NodeInfo[] {
-  const { ports } = target;
+  const { ports, passwordVariable } = target;
   const isUrlClient = getSpec(target as Target).kind === 'url';
   const hosts = isUrlClient ? parseAddressList(addresses).hosts : parsePairs(addresses);
   const endpoints = hosts.map((address, i) => ({
@@ -51,6 +51,7 @@ export function parseAddresses(
     peers: [],
     endpoints,
     ...(ports !== undefined && { places }),
+    ...(passwordVariable !== undefined && { password: process.env[passwordVariable] }),
   }));
 }
 

@@ -52,6 +52,11 @@ export interface Target<V = Value> {
    * no faults can be injected.
    */
   program?(node: NodeInfo, start: StartOptions): Program;
+  /**
+   * The variable from which the system's clients read their password, such as `PGPASSWORD`. Each cluster then gets a random
+   * `node.password`, which `program` must set up. With `--address`, that is the value of the variable.
+   */
+  readonly passwordVariable?: string;
   ready(node: NodeInfo, signal: AbortSignal): Promise<void>;
   /**
    * Prepares the system, for example by creating a schema. It is called once, after all nodes are ready and before the

@@ -37,7 +37,7 @@ export const MysqlClient = { open };
 async function open(
   node: Endpoint,
   signal: AbortSignal,
-  { user = 'root', password = '', database = '', tls: requested }: Login = {},
+  { user = 'root', password = node.password ?? '', database = '', tls: requested }: Login = {},
 ): Promise<SqlConnection> {
   const { createConnection } = await import('./driver.ts');
   const { host, port } = advertisedAddress(node);

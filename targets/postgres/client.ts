@@ -49,7 +49,7 @@ export function overrideLogin(
 async function open(
   node: Endpoint,
   signal: AbortSignal,
-  { password, tls: requested, ...login }: PostgresLogin = SUPERUSER,
+  { password = node.password, tls: requested, ...login }: PostgresLogin = SUPERUSER,
 ): Promise<SqlConnection> {
   const { Client, DatabaseError, Query } = await import('./driver.ts');
   const rethrow = (error: unknown): never => {

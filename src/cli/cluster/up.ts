@@ -74,7 +74,7 @@ export async function startCluster(
 /** Formats the cluster's addresses and suggests commands to try next. */
 function formatStartedCluster(
   result: UpResult,
-  { location, layout, capabilities }: ClusterDescription,
+  { location, layout, capabilities, nodes: members }: ClusterDescription,
 ): string {
   const { name, nodes, runtime, system, why, ms } = result;
   const reason = why === 'as asked' ? '' : `, ${why}`;
@@ -91,6 +91,8 @@ function formatStartedCluster(
     lines.push(`  try   ${cli(first)} set greeting hello && ${cli(last)} get greeting`);
   } else if (layout !== undefined) lines.push(`  try   hermes fuzz --cluster ${name}`);
   else if (system !== 'other') lines.push(`  try   hermes repl ${first.name}${flag}`);
+  if (layout === undefined && members[0]?.password !== undefined)
+    lines.push(`  login hermes cluster status --password${flag}`);
   const suggestions = ['hermes cluster status --watch', 'hermes cluster down'].map(
     (line) => line + flag,
   );

@@ -4,6 +4,7 @@
  *
  * A sandbox and the hub run as root, because packet faults need `NET_ADMIN` and engines grant it only to root.
  */
+import { isSecretName } from '../../base/secrets.ts';
 import type { Command } from '../driver.ts';
 import { INSIDE } from './inside-paths.ts';
 import { labelFlags, volumeLabels } from './labels.ts';
@@ -104,7 +105,8 @@ export function programFlags(spec: ProgramSpec, { command, args, env = {} }: Com
     // The process limit allows a server's threads, but stops a fork bomb.
     '--pids-limit',
     '1024',
-    ...Object.entries(env).flatMap(([key, value]) => ['--env', `${key}=${value}`]),
+    // Every user can read a command line, so the `docker` client takes the secrets from its own environment.
+    ...Object.entries(env).flatMap(([key, value]) => ['--env', isSecretName(key) ? key : `${key}=${value}`]),
     ...(cpus === undefined ? [] : ['--cpus', String(cpus)]),
     ...(memory === undefined ? [] : ['--memory', memory, '--memory-swap', memory]),
     '--entrypoint',

@@ -6,6 +6,7 @@ import type { ChildProcess } from 'node:child_process';
 import type { Socket } from 'node:net';
 import type { Readable, Writable } from 'node:stream';
 import { given } from '../../base/given.ts';
+import { isSecretName } from '../../base/secrets.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { createRemote, Rpc } from '../control/rpc.ts';
 import type {
@@ -100,7 +101,9 @@ class DockerDriver extends EngineDriver<DockerOptions, NodeContainer> implements
     if (this.#createdWith.get(node) !== JSON.stringify(flags)) {
       if (this.#createdWith.delete(node))
         await this.engine.call(['rm', '--force', '--volumes', name]);
-      await this.track(() => this.engine.step(`create the container of ${node}`, flags));
+      const secrets = Object.entries({ ...requested.env }).filter(([key]) => isSecretName(key));
+      const env = Object.fromEntries(secrets);
+      await this.track(() => this.engine.step(`create the container of ${node}`, flags, { env }));
       this.#createdWith.set(node, JSON.stringify(flags));
     }
     await container.start(adapt(requested), adapt(again));

@@ -47,7 +47,7 @@ export function createMember(
 /** Clients reach every member through loopback, wherever it runs, so that no other machine can connect. */
 export function toNodeInfos(
   all: readonly Member[],
-  { name: run, dir, ports: names, layout }: SupervisorConfig,
+  { name: run, dir, ports: names, layout, password }: SupervisorConfig,
   cluster: string | undefined,
 ): NodeInfo[] {
   const fixedPorts = new Map(layout?.processes?.ports);
@@ -84,7 +84,7 @@ export function toNodeInfos(
     port,
     listen: { host, port, peerPort },
     dataDir,
-    ...given({ cluster, socket, endpoints, places: (names ?? endpoints) && places }),
+    ...given({ cluster, password, socket, endpoints, places: (names ?? endpoints) && places }),
     peers: members
       .filter((peer) => peer.node !== node)
       .map((peer) => ({

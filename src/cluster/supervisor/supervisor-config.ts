@@ -41,6 +41,8 @@ export interface SupervisorConfig
   readonly target: TargetSpec;
   /** The secret that the supervisor needs to start additional nodes. It is never disclosed. */
   readonly secret?: TargetSecret | undefined;
+  /** The value of `NodeInfo.password`. */
+  readonly password?: string | undefined;
 }
 
 /** A supervisor's description of its cluster, as returned by `describe`. */

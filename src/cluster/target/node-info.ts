@@ -7,6 +7,8 @@ export interface Endpoint {
   /** The host that clients connect to, on `port`. */
   readonly host: string;
   readonly port: number;
+  /** The password of the cluster, if the target has a `passwordVariable`. Other users could read it on a command line. */
+  readonly password?: string | undefined;
   /**
    * The node's address inside its Compose project or Kubernetes namespace, and the Unix socket through which `dial`
    * reaches any address there. `existing` is set if the nodes outlive the run.

@@ -4,7 +4,9 @@
  */
 import { once } from 'node:events';
 import { connect } from 'node:net';
+import { given } from '../../base/given.ts';
 import { Definite, type Op, Unavailable, type Value } from '../../base/operation.ts';
+import { rememberSecrets } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
 import { getSecret, getSpec, withSpec } from '../../cluster/target/target-spec.ts';
 import { NodeProcess } from '../../cluster/wire/node-protocol/node-process.ts';
@@ -48,14 +50,21 @@ export function withClientProgram(
 ): Target {
   // The client program chooses its own key names, so the target's `peek` would not find the program's writes.
   const { peek: _, ...rest } = target;
+  const { passwordVariable } = target;
+  const open = (node: NodeInfo): Promise<ProgramClient> => {
+    const login = given(passwordVariable ? { [passwordVariable]: node.password } : {});
+    rememberSecrets({ PASSWORD: node.password });
+    const env = { ...addressVariables(node), ...login, ...given({ HERMES_MODE: mode }) };
+    return ProgramClient.open(bin, node, env, log);
+  };
   const wrapped: Target = {
     ...rest,
     operations: CLIENT_OPERATIONS,
-    connect: (node) => ProgramClient.open(bin, node, mode, log),
+    connect: open,
     // The client program is started once during setup, so that a broken one is detected before the first operation.
     async setup(nodes, signal) {
       await target.setup?.(nodes, signal);
-      await (await ProgramClient.open(bin, nodes[0] as NodeInfo, mode, log)).close();
+      await (await open(nodes[0] as NodeInfo)).close();
     },
   };
   return withSpec(wrapped, getSpec(target), getSecret(target));
@@ -69,17 +78,13 @@ class ProgramClient implements Client {
   #onResponse: (body: Body) => void = () => {};
   #exitMessage = '';
 
-  private constructor(bin: string, node: NodeInfo, mode: string | undefined, log: string) {
+  private constructor(bin: string, node: NodeInfo, env: NodeJS.ProcessEnv, log: string) {
     this.#node = node.name;
     this.#process = new NodeProcess({
       bin,
       args: [],
       logFile: log,
-      env: {
-        ...process.env,
-        ...addressVariables(node),
-        ...(mode !== undefined && { HERMES_MODE: mode }),
-      },
+      env: { ...process.env, ...env },
       onLine: (line) => this.#read(line),
       onError: () => {},
       onExit: (exitStatus) => {
@@ -97,10 +102,10 @@ class ProgramClient implements Client {
   static async open(
     bin: string,
     node: NodeInfo,
-    mode: string | undefined,
+    env: NodeJS.ProcessEnv,
     log: string,
   ): Promise<ProgramClient> {
-    const client = new ProgramClient(bin, node, mode, log);
+    const client = new ProgramClient(bin, node, env, log);
     const timer = setTimeout(() => void client.close(), INIT_MS);
     const names = node.places?.map(({ name }) => name) ?? [node.name];
     try {

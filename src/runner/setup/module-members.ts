@@ -48,6 +48,7 @@ export const TARGET_MEMBERS: Members<Target> = {
   inMode: 'function?',
   forOperations: 'function?',
   program: 'function?',
+  passwordVariable: 'string?',
   setup: 'function?',
   teardown: 'function?',
   storeWide: 'strings?',

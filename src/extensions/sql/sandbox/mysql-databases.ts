@@ -146,6 +146,7 @@ export class MysqlDatabases implements Sandbox {
     const { script, node } = this.#context;
     const listRisks = async (login?: SqlLogin): Promise<string[]> =>
       reach.dependsOnPrivileges ? listExposed(await connect(login)) : [];
+    if (isDisposable(node) && (await listRisks()).length === 0) return;
     let exposed: string[];
     try {
       const login = await this.#createLogin(connect, admin);
@@ -158,7 +159,7 @@ export class MysqlDatabases implements Sandbox {
       const remedy = hasNoAccounts
         ? 'Use a server that checks privileges, or --target mariadb.'
         : REMEDY;
-      if (escape !== undefined && !(isDisposable(node) && hasNoAccounts))
+      if (escape !== undefined)
         throw cannotIsolate(script, escape, 'under a restricted login', cause, remedy);
       return reach.requireConfined(await listRisks(), { cause, remedy });
     }

@@ -133,7 +133,7 @@ export function createPassword(): string {
   return password;
 }
 
-/** Returns whether hermes started the server, which then has neither accounts nor data of the user. */
+/** Returns whether hermes started the server, which then has no data of the user. */
 export function isDisposable({ dataDir, service }: NodeInfo): boolean {
   return dataDir !== '' && service === undefined;
 }
