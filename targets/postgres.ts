@@ -221,10 +221,11 @@ function program({ name, places = [], password = '' }: NodeInfo, synchronous: bo
   const conninfo = `host=${source.host} port=${source.ports['client']} user=postgres`;
   const isPrimary = self === source;
   // Small WAL segments are quicker to create and to copy, especially on the file system that injects disk faults.
+  // MD5 suffices for a random password. SCRAM would slow each reconnection, and halved the operations of an exact run.
   const initdbScript =
     '(umask 077 && echo "$PGPASSWORD" > password) && ' +
-    'initdb -D data -A scram-sha-256 -U postgres --pwfile=password --no-sync --wal-segsize=1 && ' +
-    "rm password && echo 'host all,replication all all scram-sha-256' >> data/pg_hba.conf";
+    'initdb -D data -A md5 -U postgres --pwfile=password --no-sync --wal-segsize=1 && ' +
+    "rm password && echo 'host all,replication all all md5' >> data/pg_hba.conf";
   const baseBackup = `pg_basebackup -D data -R -c fast --no-sync -d '${conninfo}'`;
   const baseBackupScript = `until ${baseBackup}; do rm -rf data; sleep 0.2; done`;
   const settings = {

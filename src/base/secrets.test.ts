@@ -8,9 +8,11 @@ import {
   redactArguments,
   redactFlags,
   redactLog,
+  redactReport,
   redactValue,
   rememberCredentials,
   rememberLikelySecrets,
+  rememberPublic,
   rememberSecrets,
 } from './secrets.ts';
 
@@ -185,5 +187,37 @@ test.each([
 
 test('leaves prose about authorization alone', () => {
   const text = 'Basic authentication failed; authorization: permission required.';
+  expect(redactLog(text)).toBe(text);
+});
+
+test.each([
+  ['https://k3y@host/1', 'https://***@host/1'],
+  ['nats://token@host', 'nats://***@host'],
+  ['https://k3y:@host', 'https://***:@host'],
+  ['https://ghp_a1B2c3D4e5F6g7H8i9:x-oauth-basic@host', 'https://***:***@host'],
+  ['https://user:hunter9@host', 'https://user:***@host'],
+  ['postgres://app@db ssh://git@host https://host/@me', undefined],
+  ['  password: swordfish', '  password: ***'],
+  ['api_key: k3yk3yk3y # staging', 'api_key: *** # staging'],
+  ['invalid password: authentication failed', undefined],
+  ['closing session: 0x100000abc', undefined],
+  ['cannot refresh the token: java.lang.NullPointerException', undefined],
+])('a log shows %s as %s', (line, shown = line) => {
+  expect(redactLog(line)).toBe(shown);
+});
+
+test('masks the opaque values of the environment only in logs and reports', () => {
+  rememberSecrets({ BILLING: 'sk_live_q1W2e3R4t5Y6u7I8o9', REGION: 'europe-west1-production' });
+  const text = 'sk_live_q1W2e3R4t5Y6u7I8o9 in europe-west1-production';
+  for (const mask of [redactLog, redactReport])
+    expect(mask(text)).toBe('sk_live_*** in europe-west1-production');
+  expect(redact(text)).toBe(text);
+});
+
+test('keeps the opaque values that are part of a path, a version or a command', () => {
+  const [build, commit, image] = ['1', '2', '3'].map((digit) => `${digit}f`.repeat(12));
+  rememberSecrets({ BUILD: build, WORKSPACE: `/builds/${build}/app`, GIT_SHA: commit, ID: image });
+  rememberPublic(`--image shop:${image} --address redis://reader@cache`);
+  const text = `/builds/${build}/app/main.js 1.2+${commit} shop:${image} redis://reader@cache`;
   expect(redactLog(text)).toBe(text);
 });

@@ -3,6 +3,7 @@
  * under a name such as `DB_PASSWORD`. From then on, it is also recognized by its value in free text, such as a log line.
  */
 import { getOrCreate } from './get-or-create.ts';
+import { listOpaqueValues } from './opaque-values.ts';
 
 /** The placeholder that replaces a secret. */
 export const MASK = '***';
@@ -31,10 +32,15 @@ const SECRET_FLAG = new RegExp(`^-[\\w.-]*${SECRET_ENDING}$`, 'i');
 const SECRET_SETTING = new RegExp(`(${SECRET_ENDING}=)([^\\s&;'"]+)`, 'gi');
 const SECRET_ARGUMENT = new RegExp(`^([\\w.-]*${SECRET_ENDING}[= ])(.+)$`, 'is');
 const URL_PASSWORD = /(:\/\/[^\s:/]*:)(?!\d+[,/"'])([^\s"]+?)(?=@[^\s@]*?(?:[\s,/]|$))/g;
+/** A URL may have a token in the place of the user, except under the schemes that always name an account there. */
+const URL_USER =
+  /(?<=(?<!sql|postgres|mariadb|mongodb|amqps?|ssh):\/\/)[\w.~%+=-]+(?=(:\*{3})?:?@)/g;
 const ADDRESS_PASSWORD = /^(\s*(?:[\w+.-]+:\/\/)?[^:/]*:)(?!\/\/)(.+)(?=@)/s;
 /** A comma separates two addresses only after a port or before a scheme, because a password may contain one. */
 const ADDRESS_SEPARATOR = /(?<=:\d{1,5}(?:\/[^,@]*)?),|,(?=\s*[\w+.-]+:\/\/)/;
 const KEY_FILE = /^\.{0,2}\/\S*\.(?:pem|key)$/;
+const PATH = /^(?:\.{1,2}|~|\/[A-Z]?[a-z._-]+)\//;
+const VERSION_VARIABLE = /(?:^|_)(?:SHA1?|COMMIT|REVISION|VERSION|IMAGE|TAG)$/;
 const WORD = /[a-z\d]+/gi;
 
 /** These endings denote a secret only in a variable. In JSON, `order_key` is the application's data. */
@@ -47,8 +53,9 @@ const PLACEHOLDER =
   /^(?:true|false|none|null|undefined|\*{3}\d*|\$\{.*|\$[a-z_]+|\.{0,2}(?:\/[\w.-]{1,20})+)$/i;
 /** Words and numbers such as `postgres` or `expired` occur in other text too. */
 const ORDINARY_VALUE = /^(?:[a-z]{1,11}|\d{1,7}|.{0,5})$/i;
-/** The start of `NAME=value`, or of a string member in a printed object. */
-const ASSIGNED_NAME = /(?<![\w-])([\w-]+)(?:=(?!>)|\\?["']? ?(?::|=>?) ?(?=\\?["']))/g;
+/** The start of `NAME=value`, of a string member in a printed object, or of `name: value` in YAML. */
+const ASSIGNED_NAME =
+  /(?<![\w-])([\w-]+)(?:=(?!>)|\\?["']? ?(?::|=>?) ?(?=\\?["'])|(: )(?=[^\s[{<]))/g;
 const ASSIGNED_VALUE =
   /(\\?["'])((?:\\.|[^\\\n]){0,8192}?)\1|((?:Basic |Bearer )?(?:[^\s;&,'"]|[;&,](?![\w ]+=|[\s'"]|$)){1,8192})/y;
 const MENTIONS_SECRET =
@@ -64,6 +71,10 @@ const AUTHORIZATION =
 const knownSecrets = new Set<string>();
 /** The credentials that clients have exchanged, by their longest word. A run may create thousands of sessions. */
 const credentials = new Map<string, Set<string>>();
+/** The opaque values of the environment. Some are no secrets, so they are masked only in logs and reports. */
+const opaqueValues = new Set<string>();
+/** The opaque values and the users of URLs in the paths, images, versions and commands that hermes shows. */
+const publicValues = new Set<string>();
 const maskNumbers = new Map<string, number>();
 
 /** Returns whether a variable, header, parameter or JSON member with this name holds a secret. */
@@ -81,11 +92,40 @@ export function redact(text: string): string {
 }
 
 /**
- * Like `redact`, but also masks the values that a program prints under secret names or in an `Authorization` header. It
- * may have read them from a source that hermes cannot see.
+ * Like `redact` and `redactReport`, but also masks the values that a program prints under secret names or in an
+ * `Authorization` header. It may have read them from a source that hermes cannot see.
  */
 export function redactLog(text: string): string {
-  return replaceAssignedSecrets(redact(text), () => MASK).replaceAll(AUTHORIZATION, `$1${MASK}`);
+  const masked = replaceAssignedSecrets(redact(text), () => MASK);
+  return redactReport(masked.replaceAll(AUTHORIZATION, `$1${MASK}`));
+}
+
+/** Masks the opaque values of the environment and the tokens in URLs, except those that `rememberPublic` has seen. */
+export function redactReport(text: string): string {
+  const found = [...opaqueValues].filter((value) => text.includes(value) && !isPublic(value));
+  let masked = text;
+  for (const value of found.sort((a, b) => b.length - a.length))
+    masked = masked.replaceAll(value, MASK);
+  if (!masked.includes('://')) return masked;
+  return masked.replaceAll(URL_USER, (user, password: string | undefined) => {
+    const isName = password !== undefined && listOpaqueValues(user).length === 0;
+    return isName || publicValues.has(user) ? user : MASK;
+  });
+}
+
+/** Like `redact`, for a command or a version. A password such as `postgres` occurs there by coincidence, and stays. */
+export function redactCommand(text: string): string {
+  return replaceSecrets(text, (secret) => (ORDINARY_VALUE.test(secret) ? secret : MASK));
+}
+
+/** Exempts what occurs in this text from `redactReport`. */
+export function rememberPublic(text: string): void {
+  for (const value of [...listOpaqueValues(text), ...(text.match(URL_USER) ?? [])])
+    publicValues.add(value);
+}
+
+function isPublic(value: string): boolean {
+  return [...publicValues].some((each) => each.includes(value));
 }
 
 /**
@@ -145,7 +185,7 @@ export function rememberSecrets(env: Readonly<Record<string, string | undefined>
 
 /**
  * Remembers the keys, the passwords and the passwords in connection strings among an application's settings. It skips
- * ordinary values, because development settings have passwords such as `test`.
+ * ordinary values, because development settings have passwords such as `test`. It also remembers their opaque values.
  */
 export function rememberLikelySecrets(env: Readonly<Record<string, string | undefined>>): void {
   const learn = (secret: string): string => {
@@ -154,6 +194,8 @@ export function rememberLikelySecrets(env: Readonly<Record<string, string | unde
   };
   for (const [name, given = ''] of Object.entries(env)) {
     const value = String(given);
+    if (PATH.test(value) || VERSION_VARIABLE.test(name)) rememberPublic(value);
+    else for (const each of listOpaqueValues(value).flatMap(listForms)) opaqueValues.add(each);
     if (isSecretSetting(name, value)) value.split(/\r?\n/).forEach(learn);
     replaceAssignedSecrets(value, learn);
     for (const [, , password = ''] of value.matchAll(URL_PASSWORD)) learn(password);
@@ -170,16 +212,23 @@ function isSecretSetting(name: string, value: string): boolean {
   return KEY_VARIABLE.test(name) && value.length >= MIN_KEY_LENGTH;
 }
 
+/** A colon also separates the parts of a message, as in "invalid password: too short" or "closing session: 0x10". */
+function isProse(name: string, value: string, next: string): boolean {
+  if (/\d/.test(value)) return /sess|authorization/i.test(name);
+  return !PASSWORD_NAME.test(name) || next === ' ';
+}
+
 function replaceAssignedSecrets(text: string, replace: (secret: string) => string): string {
   let replaced = '';
   let end = 0;
   const names = MENTIONS_SECRET.test(text) ? text.matchAll(ASSIGNED_NAME) : [];
-  for (const { 0: head, 1: name = '', index } of names) {
+  for (const { 0: head, 1: name = '', 2: colon, index } of names) {
     if (index < end || !MENTIONS_SECRET.test(name)) continue;
     ASSIGNED_VALUE.lastIndex = index + head.length;
     const [, quote = '', quoted = '', value = quoted] = ASSIGNED_VALUE.exec(text) ?? [];
     if (!isSecretSetting(name, value)) continue;
     const start = index + head.length + quote.length;
+    if (colon !== undefined && isProse(name, value, text.charAt(start + value.length))) continue;
     replaced += text.slice(end, start) + replace(value);
     end = start + value.length;
   }
@@ -216,9 +265,22 @@ function rememberCredential(name: string, value: string, ownPrefix: string | und
       }
 }
 
-/** Returns the secrets of the configuration, for a child process that must mask them too. */
-export function listSecrets(): string[] {
-  return [...knownSecrets];
+export type SecretLists = Readonly<Record<keyof typeof SHARED_SETS, readonly string[]>>;
+
+const SHARED_SETS = { knownSecrets, opaqueValues, publicValues };
+
+/** Returns what this process knows of the configuration's secrets, for a child process that stores logs. */
+export function exportSecrets(): SecretLists {
+  return {
+    knownSecrets: [...knownSecrets],
+    opaqueValues: [...opaqueValues],
+    publicValues: [...publicValues],
+  };
+}
+
+export function importSecrets(lists: SecretLists): void {
+  for (const [name, set] of Object.entries(SHARED_SETS))
+    for (const value of lists[name as keyof SecretLists]) set.add(value);
 }
 
 /** Removes what surrounds the secrets in a header: the scheme of an authorization, and the names and attributes of cookies. */

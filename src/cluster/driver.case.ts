@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { rememberSecrets } from '../base/secrets.ts';
 import type { NodeName } from '../base/operation.ts';
 import type { Endpoint } from './target/node-info.ts';
 import type { Runtime } from './runtime.ts';
@@ -35,6 +36,7 @@ export interface ClusterKind {
   readonly unavailable?: string | undefined;
 }
 
+const OPAQUE_VALUE = 'x7Kq2Lm9Zt4Rb8Nc3Vw6';
 const POLL = { timeout: 60_000, interval: 50 };
 
 /** A server that logs each request and datagram, and responds with a value that identifies its incarnation. */
@@ -47,6 +49,7 @@ export function memberScript(host: string, port: number): string {
       console.log('received', line);
       const [op, host, port, text] = line.split(' ');
       if (op === 'exit') process.exit(3);
+      if (op === 'print') return process.stdout.write(host, () => setTimeout(() => console.log(port) ?? s.end(), 100));
       if (op === 'cwd') return s.end(process.cwd());
       if (op === 'send') return udp.send(text, +port, host, (error) => s.end(error?.code ?? 'sent'));
       if (op === 'unpack') {
@@ -102,6 +105,7 @@ export function driverConforms(kind: ClusterKind): void {
       withSupervisor(name, (supervisor) => supervisor.call('exec', { node, argv }));
 
     beforeAll(async () => {
+      rememberSecrets({ MADE_UP: OPAQUE_VALUE });
       const image = await kind.newImage?.();
       const upgrade =
         image === undefined ? { target: createTarget(kind.node, { BUILD: 'new' }) } : { image };
@@ -127,6 +131,11 @@ export function driverConforms(kind: ClusterKind): void {
       const incarnations = await Promise.all([ask('n1'), ask('n2'), ask('n1')]);
       expect(incarnations).not.toContain('');
       expect(new Set(incarnations).size).toBe(2);
+    });
+
+    test('masks a secret as it stores the log, even if it is written in two parts', async () => {
+      await ask('n1', `print <${OPAQUE_VALUE.slice(0, 9)} ${OPAQUE_VALUE.slice(9)}>`);
+      await expect.poll(() => readLog('n1'), POLL).toMatch(/^<\*{3}>$/m);
     });
 
     test.skipIf(kind.layout !== undefined)(

@@ -11,6 +11,7 @@ import { fromKeys } from '../base/from-keys.ts';
 import { given } from '../base/given.ts';
 import { plural } from '../base/format.ts';
 import type { NodeName } from '../base/operation.ts';
+import { exportSecrets, redactArguments, rememberSecrets } from '../base/secrets.ts';
 import { UserError } from '../base/user-error.ts';
 import type { NodeInfo } from './target/node-info.ts';
 import type { RuntimeOptions, Timing } from './runtime.ts';
@@ -68,6 +69,10 @@ export async function openCluster(
 ): Promise<ClusterSystem> {
   const { name, nodes, basePort, links, disks, regions, seed, watchesWrites, timeScale } = options;
   const dir = clusterDir(name);
+  const password = choosePassword(target, settings);
+  rememberSecrets({ ...process.env, CLUSTER_PASSWORD: password });
+  const spec = getSpec(target);
+  if (spec.kind === 'module') redactArguments(spec.args ?? []);
   const config = {
     ...settings,
     name,
@@ -89,12 +94,10 @@ export async function openCluster(
     hasFaultPoints: !isThirdParty(target),
     mayExit: parseDeclaredExits(target.mayExit),
     frames: getFramesSpec(target),
-    target: getSpec(target),
+    target: spec,
     secret: getSecret(target),
-    // The servers of a user's deployment have their own passwords.
-    password:
-      target.passwordVariable &&
-      (settings.layout ? process.env[target.passwordVariable] : randomBytes(16).toString('hex')),
+    password,
+    maskedValues: exportSecrets(),
   };
   for (let attempt = 1; ; attempt++) {
     const skipBlocks = attempt === 1 ? 0 : randomInt(1, 40);
@@ -107,6 +110,15 @@ export async function openCluster(
       if (!mayRetry || attempt === MAX_ATTEMPTS) throw error;
     }
   }
+}
+
+/** The servers of a user's deployment have their own password. */
+function choosePassword(
+  { passwordVariable }: Target,
+  { layout }: StartupSettings,
+): string | undefined {
+  if (passwordVariable === undefined) return undefined;
+  return layout === undefined ? randomBytes(16).toString('hex') : process.env[passwordVariable];
 }
 
 /**

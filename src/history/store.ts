@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { errorReason } from '../base/file-error.ts';
 import { shellQuote } from '../base/shell-quote.ts';
 import { UserError } from '../base/user-error.ts';
-import { makeDirectory } from './make-directory.ts';
+import { makePrivateDirectory } from './private-directory.ts';
 import { spool } from './spool.ts';
 import { findEtcdReport } from './etcd-directory.ts';
 import {
@@ -70,7 +70,6 @@ export interface NewRun {
 export async function createRun(run: NewRun): Promise<RunDirectory> {
   const parent = join(run.store, basename(run.workload).replace(/\.[cm]?[jt]s$/, ''));
   try {
-    makeDirectory(parent);
     const directory = await createRunIn(parent, run);
     await updateLatestLink(parent, directory.dir);
     await updateLatestLink(run.store, directory.dir);
@@ -84,14 +83,13 @@ type Naming = Pick<NewRun, 'seed' | 'startedAt'>;
 
 /** Creates the directory of a new run in an existing directory, without touching any `latest` link. */
 export async function createRunIn(parent: string, run: Naming): Promise<RunDirectory> {
-  const dir = await createUniqueDirectory(parent, formatName(run));
+  const dir = createUniqueDirectory(parent, formatName(run));
   await mkdir(join(dir, 'nodes'));
   return runDirectory(dir);
 }
 
 /** Creates the directory of a hunt, which holds its failed runs as a workload's directory does. */
 export async function createHuntDirectory(store: string, hunt: Naming): Promise<string> {
-  makeDirectory(store);
   return createUniqueDirectory(store, `hunt-${formatName(hunt)}`);
 }
 
@@ -124,15 +122,10 @@ function storeError(store: string, error: unknown): UserError {
 }
 
 /** Creates a directory with a unique name. A second run with the same seed in the same second gets the suffix `-2`. */
-async function createUniqueDirectory(parent: string, name: string): Promise<string> {
+function createUniqueDirectory(parent: string, name: string): string {
   for (let attempt = 1; ; attempt++) {
     const dir = join(parent, attempt === 1 ? name : `${name}-${attempt}`);
-    try {
-      await mkdir(dir);
-      return dir;
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'EEXIST' || attempt === 1000) throw error;
-    }
+    if (makePrivateDirectory(dir)) return dir;
   }
 }
 

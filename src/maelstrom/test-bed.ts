@@ -1,5 +1,6 @@
 /** The infrastructure of a test: the nodes, their network, the history and the log files. */
 import { join } from 'node:path';
+import { redactLog, rememberSecrets } from '../base/secrets.ts';
 import type { TestEvent } from './history.ts';
 import { Journal } from './network/journal.ts';
 import { Network } from './network/network.ts';
@@ -48,6 +49,8 @@ export class TestBed {
   constructor(options: TestBedOptions) {
     this.#options = options;
     const { test, log, dir } = options;
+    // The nodes inherit the environment, and may print it.
+    rememberSecrets(process.env);
     this.#log = new TestLog(join(dir, 'jepsen.log'), log.json === true);
     this.journal = new Journal(dir);
     this.network = new Network({
@@ -171,8 +174,9 @@ class TestLog {
     this.#isJson = isJson;
   }
 
-  add(thread: string, logger: string, message: string, level: 'INFO' | 'WARN' = 'INFO'): void {
+  add(thread: string, logger: string, text: string, level: 'INFO' | 'WARN' = 'INFO'): void {
     const at = new Date().toISOString();
+    const message = redactLog(text);
     this.#file.add(
       this.#isJson
         ? `${JSON.stringify({ timestamp: at, level, thread, logger, message })}\n`

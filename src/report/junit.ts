@@ -4,6 +4,7 @@ import { formatReplayedTrace } from '../checkers/steps/trace-text.ts';
 import type { Verdict } from '../checkers/verdict.ts';
 import type { RunOutcome } from '../runner/run/results.ts';
 import { escapeXml } from '../base/escape-xml.ts';
+import { redactReport } from '../base/secrets.ts';
 import { NOT_ATOMIC } from '../checkers/serial/serial-events.ts';
 import { formatFindings } from '../checkers/serial/difference-text.ts';
 
@@ -78,7 +79,7 @@ export function junitXml(suite: TestSuite): string {
     '<?xml version="1.0" encoding="UTF-8"?>',
     `<testsuites ${totals}>`,
     `  <testsuite ${totals}${skipped}>`,
-    ...cases.flatMap(testCase),
+    ...cases.flatMap(testCase).map(redactReport),
     '  </testsuite>',
     '</testsuites>',
     '',

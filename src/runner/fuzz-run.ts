@@ -1,4 +1,5 @@
 /** Runs one seed from its plan to its verdict. */
+import { dirname, resolve } from 'node:path';
 import { createRun, type RunDirectory } from '../history/store.ts';
 import { writeAtomically } from '../history/write-atomically.ts';
 import { recordRun } from './run/record-run.ts';
@@ -8,6 +9,8 @@ import { redactLogs, rejectMaskedPatterns, truncateLogs } from './run/run-logs.t
 import { formatGroups } from '../nemesis/groups.ts';
 import { makePlan } from './plan/make-plan.ts';
 import type { Plan } from './plan/plan.ts';
+import { formatFlags } from './plan/plan-request.ts';
+import { rememberPublicValues } from './plan/public-values.ts';
 import type { TestSetup } from './setup/test-setup.ts';
 import { detectFailover } from './setup/detect-failover.ts';
 import { warnOfBugFlags } from './plan/plan-bugs.ts';
@@ -73,6 +76,8 @@ async function startRun(
   const directory =
     options.directory ??
     (await createRun({ store, workload: plan.workload.name, seed, startedAt: new Date() }));
+  const command = formatFlags(setup.request, options);
+  rememberPublicValues(plan, command, dirname(resolve(directory.dir)));
   await writePlan(directory, plan);
   const warnings = collectWarnings(plan, setup, options);
   const { extensions } = setup;

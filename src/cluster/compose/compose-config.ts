@@ -11,8 +11,6 @@ export interface ComposeConfig {
   readonly command: readonly string[];
   /** The user's project with its replicas expanded. It contains secrets. */
   readonly project: Project;
-  /** The secrets to mask in the logs. */
-  readonly secrets: readonly string[];
   readonly layout: Layout;
   readonly allowOutbound: boolean;
   /** The shell command of `--setup`, which runs in `cwd`. */

@@ -5,7 +5,6 @@ import type { Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import type { NodeName } from '../../base/operation.ts';
-import { rememberSecrets } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
 import { fetchPlatform } from '../docker/engine.ts';
 import { EngineDriver, ERASE } from '../docker/engine-driver.ts';
@@ -36,7 +35,6 @@ const DOCKER_TIMEOUT_MS = 120_000;
 type OnLine = (line: string) => void;
 
 export default function createDriver(config: DriverConfig<ComposeConfig>, emit: Emit): Driver {
-  for (const secret of config.options.secrets) rememberSecrets({ SECRET: secret });
   return new ComposeDriver(config, emit);
 }
 

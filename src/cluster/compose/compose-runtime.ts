@@ -1,7 +1,6 @@
 /** The runtime of `--compose`, which runs an isolated copy of the user's Compose project. */
 import { realpathSync } from 'node:fs';
 import { relative } from 'node:path';
-import { listSecrets } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { Evidence } from '../roles/evidence.ts';
 import type { FaultScope } from '../roles/scope.ts';
@@ -98,7 +97,6 @@ export async function composeRuntime(settings: ComposeSettings): Promise<Compose
         allowOutbound: settings.allowOutbound === true,
         setup: settings.setup,
         companion: settings.companion,
-        secrets: listSecrets(),
       } satisfies ComposeConfig,
     };
   });

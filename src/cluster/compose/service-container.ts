@@ -6,7 +6,7 @@ import { appendFileSync, mkdirSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import type { NodeName } from '../../base/operation.ts';
-import { redact } from '../../base/secrets.ts';
+import { redactLog } from '../../base/secrets.ts';
 import { Container, type ContainerContext } from '../docker/container.ts';
 import type { Signal } from '../driver.ts';
 import { type Exit, assessExit } from '../exits/assess-exit.ts';
@@ -66,7 +66,7 @@ export class ServiceContainer extends Container {
     const client = engine.spawn(['logs', '--follow', '--since', since, this.name]);
     for (const input of [client.stdout, client.stderr] as Readable[])
       createInterface({ input }).on('line', (line) => {
-        if (!this.#completed) appendFileSync(this.logFile, `${redact(line)}\n`);
+        if (!this.#completed) appendFileSync(this.logFile, `${redactLog(line)}\n`);
       });
     return new Promise((resolve) => client.once('close', resolve));
   }

@@ -106,7 +106,10 @@ export function programFlags(spec: ProgramSpec, { command, args, env = {} }: Com
     '--pids-limit',
     '1024',
     // Every user can read a command line, so the `docker` client takes the secrets from its own environment.
-    ...Object.entries(env).flatMap(([key, value]) => ['--env', isSecretName(key) ? key : `${key}=${value}`]),
+    ...Object.entries(env).flatMap(([key, value]) => [
+      '--env',
+      isSecretName(key) ? key : `${key}=${value}`,
+    ]),
     ...(cpus === undefined ? [] : ['--cpus', String(cpus)]),
     ...(memory === undefined ? [] : ['--memory', memory, '--memory-swap', memory]),
     '--entrypoint',

@@ -3,8 +3,9 @@
  * program's stdin, whose closing stops the built-in store, and writes its output to the node's log.
  */
 import type { ChildProcess } from 'node:child_process';
-import { closeSync, mkdirSync, openSync } from 'node:fs';
+import { closeSync, openSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { OutputCapture } from '../../history/log-writer.ts';
 import type { Command, Signal } from '../driver.ts';
 import { lastLines } from '../local/node-process.ts';
 import { Container } from './container.ts';
@@ -19,6 +20,7 @@ export class NodeContainer extends Container {
   #client: ChildProcess | undefined;
   #clientExited: Promise<unknown> = Promise.resolve();
   #starting = false;
+  #output: OutputCapture | undefined;
 
   /** The container must have been created for this program. */
   async start(program: Command, again: Command): Promise<void> {
@@ -53,16 +55,16 @@ export class NodeContainer extends Container {
   /** If the program has `appendsTo`, its stdout goes to that file instead of the log. */
   #attach(args: readonly string[], program: Command | undefined): void {
     const { stdin = '', appendsTo } = program ?? {};
-    mkdirSync(this.context.logDir, { recursive: true });
-    const log = openSync(this.logFile, 'a');
+    const output = (this.#output ??= new OutputCapture(this.logFile));
+    const log = output.descriptor;
     const out = appendsTo === undefined ? log : openSync(appendsTo, 'a', 0o600);
     const client = this.context.engine.spawn([...args, this.name], ['pipe', out, log]);
-    for (const file of new Set([log, out])) closeSync(file);
+    if (out !== log) closeSync(out);
     client.stdin?.write(stdin);
     this.#client = client;
     this.#clientExited = new Promise((resolve) =>
       client.once('exit', resolve).once('error', resolve),
-    );
+    ).then(() => output.flush());
   }
 
   async #fetchPid(): Promise<void> {

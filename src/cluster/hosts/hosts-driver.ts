@@ -2,11 +2,12 @@
  * The driver of a cluster that spans several hosts, on each of which an agent runs a `Machine`. The link proxies stay on
  * this machine, so each link runs from one host to its proxy and on to the other host, through both SSH connections.
  */
-import { appendFileSync, mkdirSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
+import { getOrCreate } from '../../base/get-or-create.ts';
 import { nodeId } from '../../base/node-name.ts';
 import type { NodeName } from '../../base/operation.ts';
+import { LogWriter } from '../../history/log-writer.ts';
 import { SOURCE } from '../docker/image/program-files.ts';
 import { insidePath } from '../docker/inside-paths.ts';
 import type {
@@ -24,6 +25,7 @@ import { createProxy } from '../proxy/create-proxy.ts';
 import { forward } from '../proxy/forward.ts';
 import type { LinkProxy } from '../proxy/link-proxy.ts';
 import { HostConnection, type Route } from './host-connection.ts';
+import type { AgentEvent } from './inside/host-machine.ts';
 import type { RemoteHost } from './remote-host.ts';
 
 /** Either all hosts use network namespaces or none does. */
@@ -156,15 +158,18 @@ class HostsDriver implements Driver {
 
   async #connect(count: number): Promise<void> {
     const { dir, logDir, options } = this.#config;
-    mkdirSync(logDir, { recursive: true });
+    const logs = new Map<NodeName, LogWriter>();
+    const onEvent = (event: AgentEvent): void => {
+      if (event.type === 'state' && event.state === 'down') logs.get(event.node)?.flush();
+      if (event.type !== 'log') return this.#emit(event);
+      const create = (): LogWriter => new LogWriter(join(logDir, `${event.node}.log`));
+      getOrCreate(logs, event.node, create).write(event.text);
+    };
     const open = (host: RemoteHost): Promise<HostConnection> =>
       HostConnection.open(host, {
         dir,
         routes: this.#routes,
-        onEvent: (event) =>
-          event.type === 'log'
-            ? appendFileSync(join(logDir, `${event.node}.log`), event.text)
-            : this.#emit(event),
+        onEvent,
         onLost: (reason) => this.#onHostLost(host.name, reason),
       });
     const opened = await Promise.allSettled(options.slice(0, count).map(open));

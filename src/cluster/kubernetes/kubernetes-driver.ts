@@ -3,7 +3,6 @@ import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import type { NodeName } from '../../base/operation.ts';
-import { rememberSecrets } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { Replacement } from '../../nemesis/fault-site.ts';
 import { createGateway } from '../compose/gateway.ts';
@@ -34,7 +33,6 @@ import { type DriverContext, PodMember } from './pod-member.ts';
 const READY_MS = 60_000;
 
 export default function createDriver(config: DriverConfig<KubernetesConfig>, emit: Emit): Driver {
-  for (const secret of config.options.secrets) rememberSecrets({ SECRET: secret });
   return new KubernetesDriver({ ...config, emit, namespace: new Namespace(config.options) });
 }
 

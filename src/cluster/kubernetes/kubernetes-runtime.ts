@@ -1,6 +1,5 @@
 /** The runtime of `--kubernetes` and `--selector`. */
 import { fromKeys } from '../../base/from-keys.ts';
-import { listSecrets } from '../../base/secrets.ts';
 import { listKindsNeeding } from '../../nemesis/kinds.ts';
 import type { Runtime } from '../runtime.ts';
 import type { Layout } from '../roles/layout.ts';
@@ -12,7 +11,6 @@ import type { KubernetesSettings, Survey } from './survey.ts';
 /** With `defersAgents`, a pod gets an agent only once a fault needs it. */
 export type KubernetesConfig = Survey & {
   layout: Layout;
-  secrets: string[];
   defersAgents: boolean;
 };
 
@@ -51,7 +49,7 @@ export function kubernetesRuntime(survey: Survey, request: KubernetesSettings): 
     limits: listLimits(survey, layout),
     location: `in the Kubernetes context ${context}`,
     firstPhase: objects === undefined ? 'gateway and agents' : 'namespace, images and pods',
-    options: { ...survey, layout, defersAgents, secrets: listSecrets() } satisfies KubernetesConfig,
+    options: { ...survey, layout, defersAgents } satisfies KubernetesConfig,
   }));
   return [runtime, layout];
 }

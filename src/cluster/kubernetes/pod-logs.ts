@@ -1,7 +1,7 @@
 /** Copies the output of containers to the log of their member. */
 import { appendFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
-import { redact } from '../../base/secrets.ts';
+import { redactLog } from '../../base/secrets.ts';
 import type { Namespace } from './namespace.ts';
 import type { Pod } from './objects.ts';
 import { rememberPodSecrets } from './secrets.ts';
@@ -17,6 +17,6 @@ export async function copyLog(namespace: Namespace, from: LogSource, file: strin
   const { child, ended } = namespace.kubectl.stream('read it', command);
   const prefix = isMain ? '' : `[${container}] `;
   for await (const line of createInterface({ input: child.stdout }))
-    if (!namespace.lifetime.signal.aborted) appendFileSync(file, `${prefix}${redact(line)}\n`);
+    if (!namespace.lifetime.signal.aborted) appendFileSync(file, `${prefix}${redactLog(line)}\n`);
   if ((await ended).message.includes('forbidden')) throw await ended;
 }

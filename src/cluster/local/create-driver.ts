@@ -5,6 +5,7 @@
 import { extname } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
+import { exportSecrets } from '../../base/secrets.ts';
 import { createRemote, Rpc } from '../control/rpc.ts';
 import type { Driver, DriverConfig, DriverEvent, Emit, MemberSpec } from '../driver.ts';
 import { currentPrivilege, unshareCommand } from '../netns/unshare.ts';
@@ -63,7 +64,8 @@ export default async function createDriver(
   return createRemote<LocalDriver>(() => rpc, {
     ...ABSENT,
     forward: ownNetwork ? forwardBySocket : undefined,
-    create(members: readonly MemberSpec[]) {
+    async create(members: readonly MemberSpec[]) {
+      await remote.importSecrets(exportSecrets());
       for (const { ports } of members) clientPorts.add(ports[0]);
       return remote.create(members);
     },

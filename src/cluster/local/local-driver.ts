@@ -4,6 +4,7 @@ import { rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import type { NodeName } from '../../base/operation.ts';
+import { importSecrets } from '../../base/secrets.ts';
 import type { DiskRequest, DiskResult } from '../../nemesis/disk-requests.ts';
 import type { Counters } from '../../nemesis/fault-site.ts';
 import type { ClockErrors } from '../clock/clock-errors.ts';
@@ -28,6 +29,8 @@ export interface LocalOptions {
 
 export class LocalDriver extends Machine {
   readonly proxy: LinkProxy | undefined;
+  /** A driver in its own namespaces is a separate process, which stores the logs. */
+  readonly importSecrets = importSecrets;
   readonly #config: DriverConfig;
   readonly #placements = new Map<NodeName, Placement>();
   readonly #disks = new Map<NodeName, NodeDisk>();

@@ -5,10 +5,10 @@
 import type { ChildProcess } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { closeSync, fchownSync, fstatSync, mkdirSync, openSync, readSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { closeSync, fchownSync, fstatSync, openSync, readSync } from 'node:fs';
 import { stripVTControlCharacters } from 'node:util';
 import type { NodeName } from '../../base/operation.ts';
+import { OutputCapture } from '../../history/log-writer.ts';
 import type { Command, ProcessState } from '../driver.ts';
 import type { Exit } from '../exits/assess-exit.ts';
 import { shortenTraces } from '../exits/failure-reports.ts';
@@ -57,7 +57,8 @@ export class NodeProcess {
   /** The killed processes that a restart must wait for. */
   readonly #killed = new Set<number>();
   #daemonsStopped: Promise<void> = Promise.resolve();
-  /** The size of the log when the most recent process started. */
+  #output: OutputCapture | undefined;
+  /** The size of the output when the most recent process started. */
   #logOffset = 0;
   #paused = false;
   #expected = false;
@@ -91,8 +92,7 @@ export class NodeProcess {
     // A test file's process changes to the test's directory, against which its relative search paths must resolve.
     const directory = ownMarker === undefined ? program.directory : undefined;
     const { argv: line, options, account } = prepareSpawn(argv, { ...program, env, directory });
-    mkdirSync(dirname(this.logFile), { recursive: true });
-    const log = openSync(this.logFile, 'a');
+    const log = (this.#output ??= new OutputCapture(this.logFile)).descriptor;
     this.#logOffset = fstatSync(log).size;
     // A program that logs to /dev/stderr reopens the file, which only its owner may do.
     if (account !== undefined) fchownSync(log, account.uid >>> 0, account.gid >>> 0);
@@ -101,7 +101,6 @@ export class NodeProcess {
       ...options,
       stdio: ['pipe', log, log],
     });
-    closeSync(log);
     this.#expected = false;
     this.#paused = false;
     this.#child = child;
@@ -153,6 +152,7 @@ export class NodeProcess {
   async stop(graceMs: number): Promise<boolean> {
     const wasRunning = await this.#stopGroup(graceMs);
     await this.#daemonsStopped;
+    this.#output?.flush();
     return wasRunning;
   }
 
@@ -227,13 +227,16 @@ export class NodeProcess {
     this.#child = undefined;
     this.#paused = false;
     if (pid !== undefined && pid !== this.#stoppingGroup) this.#killRest(pid);
+    const output = this.#output as OutputCapture;
+    output.flush();
     resolve();
+    // A mask must not change how an exit is assessed, so the exit has the original text until it is reported.
     if (!this.#expected)
       this.#onExit({
         node: this.node,
         code,
         signal,
-        ...readExitLog(this.logFile, this.#logOffset),
+        ...readExitLog(output.descriptor, this.#logOffset),
       });
   }
 
@@ -328,7 +331,7 @@ export function sendSignal(pid: number, signal: NodeJS.Signals | 0): boolean {
 }
 
 /** `offset` is the size that the log had when the process started. */
-export function readExitLog(file: string, offset = 0): Pick<Exit, 'log' | 'output'> {
+export function readExitLog(file: string | number, offset = 0): Pick<Exit, 'log' | 'output'> {
   return { log: lastLines(file), output: lastLines(file, OUTPUT_LINES, offset) };
 }
 
@@ -338,10 +341,10 @@ export function toPlainText(text: string): string {
 }
 
 /** Returns the last lines of a log without reading the whole file. Stack traces are shortened, so that their errors remain. */
-export function lastLines(file: string, count = TAIL_LINES, offset = 0): string[] {
+export function lastLines(file: string | number, count = TAIL_LINES, offset = 0): string[] {
   let log: number | undefined;
   try {
-    log = openSync(file, 'r');
+    log = typeof file === 'string' ? openSync(file, 'r') : file;
     const { size } = fstatSync(log);
     const bytes = Buffer.alloc(Math.min(size - offset, SCANNED_BYTES));
     readSync(log, bytes, 0, bytes.length, size - bytes.length);
@@ -350,6 +353,6 @@ export function lastLines(file: string, count = TAIL_LINES, offset = 0): string[
   } catch {
     return [];
   } finally {
-    if (log !== undefined) closeSync(log);
+    if (log !== undefined && log !== file) closeSync(log);
   }
 }

@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { extname } from 'node:path';
 import { createInterface } from 'node:readline';
-import { rememberSecrets } from '../../base/secrets.ts';
+import { importSecrets } from '../../base/secrets.ts';
 import type { CreateDriver } from '../driver.ts';
 import { Supervisor } from './supervisor.ts';
 import type { SupervisorConfig } from './supervisor-config.ts';
@@ -18,8 +18,8 @@ lines.once('line', (line) => void main(JSON.parse(line) as SupervisorConfig));
 process.stdout.on('error', () => {});
 
 async function main(config: SupervisorConfig): Promise<void> {
-  // The target's hooks run in this process, and their errors may quote a command with its password.
-  rememberSecrets(process.env);
+  // This process stores the logs, and runs the target's hooks, whose errors may quote a command with its password.
+  importSecrets(config.maskedValues);
   const path = `../${config.driver}${extname(import.meta.url)}`;
   const { default: createDriver } = (await import(path)) as { default: CreateDriver<unknown> };
   // The driver is created first, so that a failure leaves no directory behind.

@@ -1,4 +1,5 @@
 /** Defines a supervisor's configuration, its description of the cluster and the calls on its control socket. */
+import type { SecretLists } from '../../base/secrets.ts';
 import type { NodeName } from '../../base/operation.ts';
 import type { DiskRequest, DiskResult } from '../../nemesis/disk-requests.ts';
 import type { Fault, FaultReport } from '../../nemesis/fault.ts';
@@ -43,6 +44,7 @@ export interface SupervisorConfig
   readonly secret?: TargetSecret | undefined;
   /** The value of `NodeInfo.password`. */
   readonly password?: string | undefined;
+  readonly maskedValues: SecretLists;
 }
 
 /** A supervisor's description of its cluster, as returned by `describe`. */

@@ -1,5 +1,6 @@
 /** Receives the steps of all relayed connections, and files each under the schedule or the keys that it belongs to. */
 import { getOrCreate } from '../../base/get-or-create.ts';
+import { hideOpaqueValues } from '../../base/opaque-values.ts';
 import { redact } from '../../base/secrets.ts';
 import type { StepText, TraceLine } from '../../checkers/steps/step-events.ts';
 import type { HistoryEvent } from '../../history/event.ts';
@@ -8,7 +9,6 @@ import { OwnerLookups } from './relay/owner-lookups.ts';
 import type { Clock } from './clock.ts';
 import { beginsStep, limitText, type Message, nameShape } from './message.ts';
 import { ShapeCensus } from './traps/shape-census.ts';
-import { hideOpaqueValues } from './wire/masking.ts';
 
 /** Returns whether it takes the message, which it may then hold, and must trace itself. */
 export type Claimant = (message: Message) => boolean;

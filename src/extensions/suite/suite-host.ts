@@ -1,7 +1,7 @@
 /** The part of a suite that runs in the supervisor of a Compose project, and acts on its containers. */
 import type { Readable, Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { redact } from '../../base/secrets.ts';
+import { redactLog } from '../../base/secrets.ts';
 import type { Project, Service } from '../../cluster/compose/project.ts';
 import { createRemote, type Remote, Rpc } from '../../cluster/control/rpc.ts';
 import type { Container } from '../../cluster/docker/container.ts';
@@ -134,7 +134,7 @@ export default class SuiteHost implements Companion {
     });
     if (status === 'exit 137' && isUndisturbed()) await sleep(EXIT_DELAY_MS);
     await this.volume.closeStream(service, id);
-    return { status, output: redact(output()), wasDisturbed: !isUndisturbed() };
+    return { status, output: redactLog(output()), wasDisturbed: !isUndisturbed() };
   }
 
   /** Terminates commands from another container, because the service's image may have no shell. */

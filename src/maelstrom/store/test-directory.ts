@@ -2,8 +2,8 @@
  * Creates test directories in Maelstrom's layout, `store/WORKLOAD/TIME`, and the `latest` and `current` links to the
  * newest one.
  */
-import { join, resolve } from 'node:path';
-import { makeDirectory } from '../../history/make-directory.ts';
+import { join } from 'node:path';
+import { makePrivateDirectory } from '../../history/private-directory.ts';
 import { updateLatestLink } from '../../history/store.ts';
 
 /** Creates the directory for a test that begins at `now` and updates the links. */
@@ -14,7 +14,7 @@ export async function createTestDirectory(
 ): Promise<string> {
   const dir = join(store, workload, formatTimestamp(now));
   // If the directory already exists, a concurrent test began in the same millisecond, so the next one is tried.
-  if (!makeDirectory(dir).includes(resolve(dir)))
+  if (!makePrivateDirectory(dir))
     return createTestDirectory(store, workload, new Date(now.getTime() + 1));
   await updateLatestLink(store, dir);
   await updateLatestLink(store, dir, 'current');

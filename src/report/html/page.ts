@@ -2,6 +2,7 @@
  * Wraps a body in a self-contained page that loads nothing from the network. Its content security policy allows only
  * its own script, whatever a history contains.
  */
+import { redactReport } from '../../base/secrets.ts';
 import { type Html, html, trusted } from './html.ts';
 import { PAGE_SCRIPT } from './page-script.ts';
 import { PAGE_STYLE } from './page-style.ts';
@@ -30,11 +31,11 @@ export function page(
         <meta http-equiv="Content-Security-Policy" content="${buildPolicy(script, served)}" />
         <meta name="viewport" content="width=device-width, initial-scale=1" />
         <meta name="generator" content="hermes" />
-        <title>${title}</title>
+        <title>${redactReport(title)}</title>
         ${trusted(`<style>${PAGE_STYLE}${style}</style>`)}
       </head>
       <body>
-        <main>${body}</main>
+        <main>${trusted(redactReport(body.text))}</main>
         ${trusted(`<script>${script}</script>`)}
       </body>
     </html> `.text;

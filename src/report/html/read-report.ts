@@ -2,11 +2,13 @@
 import { existsSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import { rememberSecrets } from '../../base/secrets.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
 import { readHistory } from '../../history/read.ts';
 import { type Located, locate } from '../../history/store.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
+import { rememberPublicValues } from '../../runner/plan/public-values.ts';
 import { readLogExcerpt } from '../../runner/run/log-excerpt.ts';
 import { readDocument } from '../../runner/run/read-run.ts';
 import { readSamples } from '../../runner/run/read-samples.ts';
@@ -97,13 +99,13 @@ async function readRunMetadata({
   history,
   run,
 }: Located): Promise<Pick<ReportInput, 'name' | 'samples' | 'results' | 'plan'>> {
+  const results = run && (await readDocument<Results>(run.results));
+  const plan = run && (await readDocument<Plan>(run.plan));
+  rememberSecrets(process.env);
+  rememberPublicValues(plan, results?.again, history);
   if (run === undefined) return { name: basename(history), samples: [] };
-  return {
-    name: basename(run.dir),
-    samples: await readSamples(run.events).catch(() => []),
-    results: await readDocument<Results>(run.results),
-    plan: await readDocument<Plan>(run.plan),
-  };
+  const samples = await readSamples(run.events).catch(() => []);
+  return { name: basename(run.dir), samples, results, plan };
 }
 
 async function readReport(located: Located): Promise<ReportInput> {

@@ -84,3 +84,12 @@ test.each([
   expect(outside).toMatch(/^# CODE\n[^]*surround CODE,[^]*### CODE\n/);
   expect(outside).not.toMatch(/[<@[`|\\]|[#-]12/);
 });
+
+test('keeps an image that has the name of a password, and masks an opaque value', () => {
+  rememberSecrets({ DB_PASSWORD: 'valkey', LICENCE: 'a1B2c3D4e5F6g7H8i9' });
+  const roles = { groups: [['db']], aimed: ['db'], spared: [], jobs: [], copied: [] };
+  const { plan } = createRun([], 1, { services: { ...roles, images: ['valkey:8'] } });
+  const report = formatCrash('rejected a1B2c3D4e5F6g7H8i9', { plan });
+  expect(report).toMatch(/images +valkey:8\n/);
+  expect(report).not.toContain('a1B2c3D4');
+});

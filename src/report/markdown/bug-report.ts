@@ -1,7 +1,7 @@
 /** Renders a failed run, and its recipe if it has one, as a bug report in Markdown. */
 import { formatSeconds, plural } from '../../base/format.ts';
 import { escapeBidi, printable } from '../../base/printable.ts';
-import { redact } from '../../base/secrets.ts';
+import { redact, redactCommand, redactReport } from '../../base/secrets.ts';
 import { findTrace } from '../../checkers/steps/step-events.ts';
 import { withoutParameters } from '../../checkers/steps/trace-text.ts';
 import type { Anomaly, Verdict } from '../../checkers/verdict.ts';
@@ -55,16 +55,18 @@ export function formatBugReport(raw: BugReportInput): string {
     `# ${span(formatTitle(input))}`,
     results.caveat !== undefined && `**Caveat:** ${span(results.caveat)}`,
     '## Versions and settings',
-    block(formatLines(listVersions(plan))),
+    block(formatLines(listVersions(plan)), redactCommand),
     '## How to reproduce',
-    ...(recipe === undefined ? [block([results.again])] : describeRecipe(recipe)),
+    ...(recipe === undefined
+      ? [block([raw.results.again], redactCommand)]
+      : describeRecipe(recipe)),
     '## Evidence',
     `All times are relative to the start of the run with the seed ${plan.seed}.`,
     // The help command would show the path of this installation.
     block([evidence.replace(/\n {2}help {2}[^]*$/, '')]),
     ...(logs === undefined ? [] : describeLogs(logs)),
   ];
-  return `${sections.filter(Boolean).join('\n\n')}\n`;
+  return redactReport(`${sections.filter(Boolean).join('\n\n')}\n`);
 }
 
 /** A report is meant to be published, and the parameters of a step may be anybody's data. */
@@ -85,7 +87,7 @@ function withoutTraceData(comparison: Comparison): Comparison {
 /** A secret would no longer be recognized once it has been wrapped. */
 function maskStrings<T>(document: T): T {
   return JSON.parse(JSON.stringify(document), (_, value: unknown) =>
-    typeof value === 'string' ? redact(value) : value,
+    typeof value === 'string' ? redactReport(redact(value)) : value,
   ) as T;
 }
 
@@ -156,8 +158,8 @@ function describeLogs({ focus, nodes }: LogExcerpt): string[] {
   return excerpts.length === 0 ? [] : ['## Logs', introduction, ...excerpts];
 }
 
-function block(lines: readonly string[]): string {
-  const text = escapeBidi(redact(lines.join('\n')));
+function block(lines: readonly string[], mask = redact): string {
+  const text = escapeBidi(mask(lines.join('\n')));
   const fence = chooseDelimiter(text, 3);
   return `${fence}text\n${text}\n${fence}`;
 }

@@ -12,6 +12,7 @@ import {
   type StoredRecipe,
 } from '../../search/diagnosis/recipe-files.ts';
 import { getSymptom } from '../../search/trials/symptom.ts';
+import { rememberPublicValues } from '../../runner/plan/public-values.ts';
 import { readLogExcerpt } from '../../runner/run/log-excerpt.ts';
 import { readRun } from '../../runner/run/read-run.ts';
 import { readSamples } from '../../runner/run/read-samples.ts';
@@ -36,6 +37,7 @@ export async function writeBugReport(
       `${directory.dir} has no invalid verdict, so there is no bug to report.`,
       'Give a recipe or an invalid run, or remove --markdown.',
     );
+  rememberPublicValues(plan, all.again, directory.dir);
   const file = out ?? join(directory.dir, 'report.md');
   checkOutput(file, 'markdown', [directory.history]);
   const { history } = await readHistory(directory.history);

@@ -5,7 +5,7 @@ import { Readable } from 'node:stream';
 import { create, extract } from 'tar';
 import { errorReason } from '../../base/file-error.ts';
 import { UserError } from '../../base/user-error.ts';
-import { makeDirectory } from '../../history/make-directory.ts';
+import { makeStoreDirectory, restrictDirectory } from '../../history/private-directory.ts';
 
 /** Streams the archive of a run. `id` is the run's path in its store, and prefixes every path in the archive. */
 export function packRun(store: string, id: string): Readable {
@@ -20,7 +20,7 @@ const IN_RUN = /^(?:\.\/)?[^/.][^/]*\/\d{8}T\d{6}[^/]*(?:\/|$)/;
  * Throws a `UserError` if the archive has no run or a run already exists.
  */
 export async function unpackRuns(file: string, store: string): Promise<string[]> {
-  makeDirectory(store);
+  makeStoreDirectory(store);
   const staging = await mkdtemp(join(store, '.added-'));
   try {
     const runs = await unpack(file, staging);
@@ -32,8 +32,9 @@ export async function unpackRuns(file: string, store: string): Promise<string[]>
       );
     for (const run of runs) await assertAbsent(join(store, run));
     for (const run of runs) {
-      makeDirectory(dirname(join(store, run)));
+      makeStoreDirectory(dirname(join(store, run)));
       await rename(join(staging, run), join(store, run));
+      restrictDirectory(join(store, run));
     }
     return runs.map((run) => join(store, run));
   } finally {

@@ -3,8 +3,9 @@
  * last lines of both streams are kept for error reports.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { closeSync, openSync, writeSync } from 'node:fs';
 import { tmpdir } from 'node:os';
+import { redactLog } from '../../../base/secrets.ts';
+import { LogWriter } from '../../../history/log-writer.ts';
 
 /** The number of recent stdout and stderr lines to keep. */
 const TAIL_LINES = 32;
@@ -39,7 +40,6 @@ export interface NodeOptions {
 
 export class NodeProcess {
   readonly #child: ChildProcess;
-  readonly #log: number;
   /** Resolves when the node has exited, for any reason. */
   readonly ended: Promise<void>;
   #stopping = false;
@@ -52,7 +52,7 @@ export class NodeProcess {
   how = '';
 
   constructor({ bin, args, logFile, env, onLine, onError, onExit }: NodeOptions) {
-    this.#log = openSync(logFile, 'a');
+    const log = new LogWriter(logFile);
     // The node gets its own process group, so that the children of a shell script are killed with it.
     this.#child = spawn(bin, args, { cwd: tmpdir(), env, detached: true, stdio: 'pipe' });
     const { pid, stdin, stdout, stderr } = this.#child;
@@ -65,11 +65,11 @@ export class NodeProcess {
     });
     stdout?.setEncoding('utf8').on('data', (text: string) => (this.unfinished = lines(text)));
     const logLines = createLineSplitter((line) => {
-      pushBounded(this.stderrTail, line);
+      pushBounded(this.stderrTail, redactLog(line));
       onError(line);
     });
     stderr?.setEncoding('utf8').on('data', (text: string) => {
-      writeSync(this.#log, text);
+      log.write(text);
       logLines(text);
     });
     this.ended = new Promise((resolve) => {
@@ -78,7 +78,7 @@ export class NodeProcess {
         resolve();
       });
       this.#child.once('close', (code, signal) => {
-        closeSync(this.#log);
+        log.flush();
         // The message of a crash may lack a final newline.
         logLines('\n');
         // The node's child processes may still be running.

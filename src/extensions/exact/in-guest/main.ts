@@ -1,8 +1,9 @@
 /** The entry point in the guest. It starts a cluster, pauses for the snapshot, and then records one run on it. */
-import { globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { globSync, mkdirSync, writeFileSync } from 'node:fs';
 import type { UserError } from '../../../base/user-error.ts';
 import type { History } from '../../../history/event.ts';
 import { runDirectory } from '../../../history/store.ts';
+import { readProc } from '../../../cluster/local/process-tree.ts';
 import { NETNS } from '../../../cluster/netns/addresses.ts';
 import { runTool } from '../../../cluster/netns/tool.ts';
 import { makePlan } from '../../../runner/plan/make-plan.ts';
@@ -126,6 +127,6 @@ function stop(cluster: System, history: History): never {
 /** Returns the process that owns the cluster's namespaces. */
 function findDriver(): number {
   const isDriver = (file: string): boolean =>
-    /^[^\0]*node\0[^\0]*local\/main\.js\0/.test(readFileSync(file, 'utf8'));
-  return Number(globSync('/proc/[0-9]*/cmdline').find(isDriver)?.split('/')[2]);
+    /^[^\0]*node\0[^\0]*local\/main\.js\0/.test(readProc(file));
+  return Number(globSync('[0-9]*/cmdline', { cwd: '/proc' }).find(isDriver)?.split('/')[0]);
 }

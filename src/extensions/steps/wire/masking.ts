@@ -12,14 +12,6 @@ const PHP_MEMBER_NAME = /(?<![\w.-])([\w.-]+)(?:\\{0,7}";|\|)(?=[saOid]:\d)/g;
 const MEMBER_VALUE =
   /^(?:(\\*["'])[^]*?(?:(?<!\\)\1|$)|[{[][^]*|(?:(?:Basic|Bearer) )?[^\s&,;'"}\]]*)/;
 
-/** The characters of base64, base64url and hexadecimal text, also if it is escaped for JSON or a URL. */
-const ENCODED_TEXT = /[\w+/=%\\-]{16,}/g;
-const ENCODED_PART = /[a-z\d]+/gi;
-/** A number, or a name such as `createdAt`, `HGETALL` or `utf8`. */
-const READABLE_PART =
-  /^(?:\d{1,20}|(?:[a-z]{1,20}|[A-Z]{1,20}|[a-z]{0,20}(?:[A-Z][a-z]{1,20})+(?:ID|URL)?)\d{0,3})$/;
-const MIN_OPAQUE_LENGTH = 16;
-
 export function isSensitiveName(name: string): boolean {
   return isSecretName(name) || SENSITIVE_WORD.test(name.replaceAll(/(?<=[a-z])(?=[A-Z])/g, '_'));
 }
@@ -49,22 +41,4 @@ function maskPhpMembers(text: string): string {
 /** Masks the words that look generated, such as the id in `session_5f3a9c1e`. */
 export function maskIds(text: string): string {
   return text.replaceAll(/[a-z\d]{6,}/gi, (word) => (/\d|.{16}/.test(word) ? MASK : word));
-}
-
-/**
- * Replaces each long opaque value with its length, because it may be a secret or encode one. The readable parts around it
- * remain, such as the other segments of a path. So do the names in the step's shape, which is stored in any case.
- */
-export function hideOpaqueValues(text: string, shape: string): string {
-  const names = new Set(shape.match(ENCODED_PART));
-  return text.replaceAll(ENCODED_TEXT, (run) => {
-    const parts = [...run.matchAll(ENCODED_PART)].filter(
-      ([part]) => !READABLE_PART.test(part) && !names.has(part),
-    );
-    if (parts.map(([part]) => part).join('').length < MIN_OPAQUE_LENGTH) return run;
-    const { index: start } = parts[0] as RegExpExecArray;
-    const { 0: last, index } = parts.at(-1) as RegExpExecArray;
-    const rest = run.slice(index + last.length).replace(/^=+$/, '');
-    return `${run.slice(0, start)}<${run.length - start - rest.length} bytes>${rest}`;
-  });
 }

@@ -1,0 +1,91 @@
+/** Checks that a run stores no secret of the environment, even if it is killed, and that only its owner can read it. */
+import {
+  chownSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  readFileSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { afterAll, expect, test } from 'vitest';
+import { start } from '../src/cli/start.case.ts';
+import { usePrivateStateDirectory } from '../src/cluster/lab.case.ts';
+import { listClusters } from '../src/cluster/supervisor/supervisor-client.ts';
+import { testDirectory } from '../src/history/directory.case.ts';
+
+const state = usePrivateStateDirectory();
+afterAll(() => state.remove());
+
+const BUILD = '5f3a9c1e7b2d4f6a8c0e1b3d';
+const OWNER = process.getuid?.() === 0 ? 4321 : process.getuid?.();
+const project = join(testDirectory(), BUILD);
+const ENV = {
+  BUILD,
+  DB_PASSWORD: 'MadeUp1Known',
+  BILLING: 'sk_live_MadeUp2x0123456789abcdef',
+  QUEUE_URL: 'nats://MadeUp3@127.0.0.1:1',
+};
+
+mkdirSync(project);
+if (process.getuid?.() === 0) chownSync(project, 4321, 4321);
+writeFileSync(join(project, '.env'), 'MAIL_PASSWORD=MadeUp4File\n');
+writeFileSync(
+  join(project, 'server.mjs'),
+  `import { createServer } from 'node:http';
+  const { PORT, DB_PASSWORD, BILLING, QUEUE_URL } = process.env;
+  console.log(import.meta.filename, DB_PASSWORD, BILLING, QUEUE_URL, 'MadeUp4File');
+  console.log('password: MadeUp5Yaml');
+  createServer((_, response) => response.end('0')).listen(PORT, '127.0.0.1');`,
+);
+
+function fuzz(name: string, assertion: string) {
+  const file = join(project, `${name}.hermes.ts`);
+  writeFileSync(
+    file,
+    `import { defineTest } from '${fileURLToPath(new URL('../dist/src/api.js', import.meta.url))}';
+    export default defineTest({
+      processes: { api: { command: 'node server.mjs' } },
+      actions: { add: ({ http, key }) => http.post('/' + key) },
+      observe: ({ http, key }) => http.get('/' + key),
+      always: { counts: ({ ok, state }) => ${assertion} },
+    });`,
+  );
+  const store = join(project, name);
+  const flags = ['--nemesis', 'none', '--time-limit', '60', '--junit', `${store}.xml`];
+  return { store, ...start(['fuzz', file, '--store', store, ...flags], ENV) };
+}
+
+function expectPrivate(store: string): void {
+  const log = readFileSync(join(store, 'latest/nodes/api.log'), 'utf8');
+  expect(log).toContain(`${project}/server.mjs *** sk_live_*** nats://***@127.0.0.1:1 ***\n`);
+  for (const file of globSync([`${store}/**/*.*`, `${store}.xml`]))
+    expect(readFileSync(file, 'utf8'), file).not.toContain('MadeUp');
+  const { mode, uid } = statSync(join(store, 'latest'));
+  expect([mode & 0o777, uid]).toEqual([0o700, OWNER]);
+}
+
+test('the logs and reports of a run have masks, and its paths are intact', async () => {
+  const { store, ended } = fuzz('whole', 'state >= ok.length');
+  expect(await ended).toMatchObject({ code: 1 });
+  for (const flags of [[], ['--markdown']])
+    expect(await start(['report', store, ...flags], ENV).ended).toMatchObject({ code: 0 });
+  expectPrivate(store);
+  for (const name of ['report.html', 'report.md'])
+    expect(readFileSync(join(store, 'latest', name), 'utf8')).toContain(`fuzz ${project}/whole`);
+  expect(statSync(join(store, 'latest/nodes/api.log')).uid).toBe(OWNER);
+});
+
+test('a run that is killed has stored no secret', async () => {
+  const { store, child, ended } = fuzz('killed', 'state <= ok.length');
+  const log = join(store, 'latest/nodes/api.log');
+  await expect
+    .poll(() => existsSync(log) && readFileSync(log, 'utf8'), { timeout: 30_000 })
+    .toContain('password');
+  child.kill('SIGKILL');
+  await ended;
+  await expect.poll(listClusters, { timeout: 30_000 }).toEqual([]);
+  expectPrivate(store);
+});
