@@ -55,23 +55,26 @@ afterAll(async () => {
 describe.each(selectVariants(SERVERS))(
   '$target.name',
   ({ target: { name }, url, Client, transfer, args }) => {
-    let node: { name: string; host: string; port: number };
+    let node: { name: string; host: string; port: number; password: string };
     const fuzz = (workload: string, ...flags: string[]) => {
       const address = url.replace('HOST', `${node.host}:${node.port}`);
-      return start([
-        'fuzz',
-        '--address',
-        address,
-        '--workload',
-        workload,
-        '--store',
-        dir,
-        '--seed',
-        '1',
-        '--ops',
-        '200',
-        ...flags,
-      ]).ended;
+      return start(
+        [
+          'fuzz',
+          '--address',
+          address,
+          '--workload',
+          workload,
+          '--store',
+          dir,
+          '--seed',
+          '1',
+          '--ops',
+          '200',
+          ...flags,
+        ],
+        { HERMES_PASSWORD: node.password },
+      ).ended;
     };
     const listSchemas = () =>
       withConnection(Client.open(node, signal), signal, (client) =>

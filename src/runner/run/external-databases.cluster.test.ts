@@ -60,8 +60,10 @@ test.each(selectVariants(installed))(
       await invoke(existing, { f: 'write', key: 1, value: 1 });
       const before = await CATALOGS[name]?.(existing);
 
-      const external = (run: string): NodeInfo =>
-        parseAddresses(`${existing.host}:${existing.port}`, run, target)[0] as NodeInfo;
+      const external = (run: string): NodeInfo => ({
+        ...(parseAddresses(`${existing.host}:${existing.port}`, run, target)[0] as NodeInfo),
+        password: existing.password,
+      });
       const a = external('fuzz-a-1');
       const b = external('fuzz-b-1');
       const key = 1_000_000_000;
