@@ -97,3 +97,11 @@ test('a class counts only as the error itself', () => {
     'exception',
   ]);
 });
+
+test.each([
+  ['etcdmain/etcd.go:271', 'note'],
+  ['runtime/panic.go:860', 'weak'],
+])('a stack through %s in a JSON line of Go gives a %s', (frame, effect) => {
+  const line = JSON.stringify({ level: 'fatal', error: 'failed', stacktrace: `f\n\t${frame}` });
+  expect(getEffect('membership', exit([line]))).toBe(effect);
+});

@@ -71,9 +71,11 @@ const EXPECTED_TYPE_ERROR =
 
 /** Some programs report a failed assertion only by an ordinary exit. A logged exception and its frames do not count. */
 export const LOGGED_ASSERTION = /^(?!\s|.*AssertionError).*assert(?:ion)?\b/i;
-/** These patterns match the frames of any language, also within a JSON string, and the lines that begin or end a stack trace. */
+/** These patterns match the frames of any language, and the lines that begin or end a stack trace. */
 const FRAMES: readonly RegExp[] = [
-  /(?:^\s|\\n(?:\\t| ))(?:\s*at \S|.*?(?:\w\.[a-z]+:\d|\bline \d))/,
+  /^\s(?:\s*at \S|.*(?:\w\.[a-z]+:\d|\bline \d))/,
+  // Go's loggers attach their caller's stack to every fatal error, so in a JSON string only that of a panic counts.
+  /\\n(?:\\t| +)(?:at |File |\S*runtime\/panic\.go)/,
   /^\s*(?:#\d+ +\S|\d+: +(?:0x|\S+::)|in (?:function|call from) |(?:Raised at|Called from) )/,
   /\[0x[\da-f]+\]$|\{line, ?\d+\}| at \S+ line \d+|^Node\.js v\d/,
   /(?:stack ?trace|backtrace|traceback|call ?stack)\b.{0,30}:\s*$/i,
