@@ -55,7 +55,7 @@ wsrep-cluster-address=gcomm://127.0.0.1:24221,127.0.0.1:24222,127.0.0.1:24223
 wsrep-node-address=127.0.0.1:2422$node
 wsrep-sst-receive-address=127.0.0.1:2424$node
 END
-  mariadb-install-db --no-defaults --datadir="$dir/$node" --skip-test-db >/dev/null
+  mariadb-install-db --no-defaults --datadir="$dir/$node" --skip-test-db --auth-root-socket-user="$(id -un)" >/dev/null
   start $node "$([ $node != 1 ] || echo --wsrep-new-cluster)"
   await $node wsrep_local_state_comment Synced
 done
