@@ -1,6 +1,7 @@
 /** End-to-end tests of the commands with the Docker runtime. Each command runs in its own process. */
 import { afterAll, describe, expect, test } from 'vitest';
 import { stopAllClusters } from '../src/cli/cluster/down.ts';
+import { expectSavedKey, run, startWithKey } from '../src/cli/cluster/saved-data.case.ts';
 import {
   dockerSkipReason,
   listEngineResources,
@@ -63,6 +64,12 @@ describe.skipIf(problem !== undefined)(`commands on containers${skipNote}`, () =
     const logs = await hermes('cluster', 'logs', 'n2', '--name', 'box');
     expect(logs.stdout.match(/"event":"started"/g)).toHaveLength(2);
     await json('cluster', 'down', '--name', 'box');
+    expect(await listEngineResources(state.root)).toEqual([]);
+  });
+
+  test('down copies the data out of the volumes', async () => {
+    const basePort = await startWithKey('--runtime docker --protocol raft');
+    await expectSavedKey(await run('down'), basePort, 2);
     expect(await listEngineResources(state.root)).toEqual([]);
   });
 

@@ -132,7 +132,7 @@ describe('hermes cluster, faults', () => {
     expect(await runOk('logs', 'n3', '-n', '100', '--name', kind)).toMatch(
       /"started"[^]*"started"/,
     );
-    expect(await runOk('down', '--name', kind)).toBe(`✔ cluster ${kind} is down\n`);
+    expect(await runOk('down', '--name', kind)).toContain(`✔ cluster ${kind} is down\n`);
     expect(findClusterProcesses(state.root)).toEqual([]);
   });
 });

@@ -2,9 +2,9 @@ import { EXIT, HermesCommand } from '../../src/cli/hermes-command.ts';
 import { Flags } from '../../src/cli/oclif.ts';
 
 export default class ClusterDownCommand extends HermesCommand {
-  static override summary = 'stop a cluster and delete its data';
+  static override summary = 'stop a cluster and remove it';
   static override description =
-    'Stops the nodes, heals every fault and deletes the data and logs. With --all, does so for all of your clusters.';
+    'Stops the nodes, heals every fault and deletes the data and logs. If the built-in store may hold your keys, moves its data aside instead, and prints how to use or delete it.';
   static override examples = [
     '<%= config.bin %> cluster down',
     '<%= config.bin %> cluster down --all',
@@ -22,8 +22,11 @@ export default class ClusterDownCommand extends HermesCommand {
     const { stopAllClusters, stopCluster } = await import('../../src/cli/cluster/down.ts');
     const stopped = flags.all ? await stopAllClusters() : [await stopCluster(flags.name)];
     if (stopped.length === 0) this.log('no cluster is running');
-    for (const { name, left } of stopped) {
+    const { describeSavedData } = await import('../../src/cluster/state/saved-data.ts');
+    for (const { name, left, saved, lost } of stopped) {
       this.log(`✔ cluster ${name} is down`);
+      if (saved !== undefined) this.log(`  ${describeSavedData(saved)}`);
+      if (lost === true) this.log('  its keys were only in memory, and are lost');
       for (const resource of left) this.note(`  could not be removed: ${resource}`);
     }
     if (stopped.some(({ left }) => left.length > 0)) process.exitCode = EXIT.internal;

@@ -1,4 +1,4 @@
-import { HermesCommand } from '../../src/cli/hermes-command.ts';
+import { EXIT, HermesCommand } from '../../src/cli/hermes-command.ts';
 import { Flags } from '../../src/cli/oclif.ts';
 
 export default class ClusterFaultCommand extends HermesCommand {
@@ -17,17 +17,20 @@ export default class ClusterFaultCommand extends HermesCommand {
     set: Flags.string({ summary: 'set a fault parameter, such as percent=30', multiple: true }),
     for: Flags.string({ summary: 'heal the fault after this time, such as 5s' }),
     seed: Flags.string({ summary: 'seed for random choices (default: a new seed)' }),
+    yes: Flags.boolean({ char: 'y', summary: 'kill even the last copy of data in memory' }),
   };
 
   async run(): Promise<object> {
     const { argv, flags } = await this.parse(ClusterFaultCommand);
-    const { applyFault } = await import('../../src/cli/cluster/faults.ts');
+    const { applyFault, isUnhealed } = await import('../../src/cli/cluster/faults.ts');
+    const confirm = flags.yes ? undefined : (action: string) => this.confirm(action);
     const { report } = await applyFault(
       flags.name,
       argv.map(String),
-      { set: flags.set ?? [], seconds: flags.for, seed: flags.seed },
+      { set: flags.set ?? [], seconds: flags.for, seed: flags.seed, confirm },
       (line) => this.log(line),
     );
+    if (isUnhealed(report)) process.exitCode = EXIT.user;
     return report;
   }
 }

@@ -1,10 +1,10 @@
-import { HermesCommand } from '../../src/cli/hermes-command.ts';
+import { EXIT, HermesCommand } from '../../src/cli/hermes-command.ts';
 import { Flags } from '../../src/cli/oclif.ts';
 
 export default class ClusterHealCommand extends HermesCommand {
   static override summary = 'heal faults and report their effects';
   static override description =
-    'If no fault ids are given, heals every active fault except kills. Use "hermes cluster restart" to start killed nodes.';
+    'If no fault ids are given, heals every active fault except kills. Fails if one of them remains. Use "hermes cluster restart" to start killed nodes.';
   static override examples = [
     '<%= config.bin %> cluster heal',
     '<%= config.bin %> cluster heal --name big',
@@ -17,11 +17,12 @@ export default class ClusterHealCommand extends HermesCommand {
 
   async run(): Promise<object> {
     const { argv, flags } = await this.parse(ClusterHealCommand);
-    const { healFaults } = await import('../../src/cli/cluster/faults.ts');
+    const { healFaults, isUnhealed } = await import('../../src/cli/cluster/faults.ts');
     const { healed, lines } = await healFaults(flags.name, argv.map(String), (line) =>
       this.log(line),
     );
     for (const line of lines) this.log(line);
+    if (healed.some(isUnhealed)) process.exitCode = EXIT.user;
     return { healed };
   }
 }

@@ -48,7 +48,7 @@ const TABLE: readonly Row[] = [
   { command: 'join', serves: 'n5', views: /^0 ✔ n5 has joined.*the voters are still n1 n2 n3/s },
   { command: 'leave n1 --stop', views: /^254 .*no node could serve/s },
   { command: 'kill n5', log: /^0 / },
-  { command: 'restart n5', serves: 'n5', log: /^0 n5 restarted.*: (not )?serving/ },
+  { command: 'restart n5', serves: 'n5', log: /^0 n5 restarted.*: serving/ },
   {
     command: 'leave n1',
     serves: 'n5',
@@ -74,7 +74,7 @@ const TABLE: readonly Row[] = [
     log: /^0 .*n1 will reject all requests until 2 of n1 n5 n6/s,
   },
   { command: 'join', log: /^254 .*needs 2 of the voters n1 n5 n6, but n5 n6 cannot vote/s },
-  { command: 'kill n1 n2', views: /^0 .*all data is lost/s },
+  { command: 'kill n1 n2 --yes', views: /^0 .*all data is lost/s },
   {
     command: 'kill n1',
     log: /^0 .*remains on their disks/s,

@@ -66,6 +66,8 @@ export interface Driver {
   awaitReadiness?(ms: number): Promise<void>;
   /** With this method, a partition that isolates a member also cuts it off from everything else. */
   describeSurroundings?(node: NodeName): Surroundings | undefined;
+  /** Copies the files of a stopped member to a local directory. It is omitted if they are on this machine. */
+  fetchData?(node: NodeName, directory: string): Promise<void>;
   /** Empties the data directory of a stopped member. */
   erase?(node: NodeName): Promise<void>;
   /** Removes a stopped member with its data and links, even if its creation failed halfway. */

@@ -13,8 +13,9 @@ import {
   type SupervisorClient,
 } from '../../cluster/supervisor/supervisor-client.ts';
 import { withTimeout } from '../../base/timers.ts';
+import { type DataOutcome, keepData } from './keep-data.ts';
 
-export interface StopResult {
+export interface StopResult extends DataOutcome {
   readonly name: string;
   /** The resources that could not be removed. */
   readonly left: readonly string[];
@@ -47,10 +48,16 @@ export async function stopAllClusters(): Promise<StopResult[]> {
 /** Resolves when the supervisor has released its resources and exited. */
 async function shutDown(supervisor: SupervisorClient): Promise<StopResult> {
   const { name } = supervisor;
+  const data = await keepData(supervisor, await supervisor.call('describe', {})).catch(
+    (error: unknown) => {
+      supervisor.close();
+      throw error;
+    },
+  );
   const stop = async (): Promise<StopResult> => {
     const { left } = await supervisor.call('down', {});
     await supervisor.closed;
-    return { name, left };
+    return { name, left, ...data };
   };
   const timeoutError = (): Error =>
     new UserError(

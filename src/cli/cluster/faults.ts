@@ -2,6 +2,7 @@
 import { parseDuration } from '../../base/parse-duration.ts';
 import { sleep } from '../../base/timers.ts';
 import { UserError } from '../../base/user-error.ts';
+import { killsNodes } from '../../nemesis/constraints.ts';
 import { formatEffect } from '../../nemesis/effect-text.ts';
 import { formatFault } from '../../nemesis/fault-text.ts';
 import type { Fault, FaultReport } from '../../nemesis/fault.ts';
@@ -13,6 +14,7 @@ import {
   resolveFaultLeader,
   buildFault,
 } from '../../cluster/supervisor/faults.ts';
+import { type Confirm, confirmKill } from './last-copy.ts';
 import { partitionLinks } from './partition-groups.ts';
 import { nameFlag } from './status-text.ts';
 import { withSupervisor } from '../../cluster/supervisor/with-supervisor.ts';
@@ -48,6 +50,7 @@ export interface FaultFlags {
   readonly seconds: string | undefined;
   /** The seed for the fault's random choices. By default a new seed is used each time. */
   readonly seed: string | undefined;
+  readonly confirm: Confirm | undefined;
 }
 
 /** Injects a fault. If `seconds` is set, waits that long, heals the fault and reports its effect. */
@@ -76,6 +79,9 @@ export async function applyFault(
     const shape = `${fault.kind}:${fault.shape}` as const;
     const capability = capabilities[shape] === undefined ? fault.kind : shape;
     assertSupported(capabilities, capability);
+    const victims = killsNodes(fault) && !fault.params['survivors'] ? fault.nodes : [];
+    if (flags.confirm !== undefined && victims !== 'leader' && victims.length > 0)
+      await confirmKill(cluster, victims, flags.confirm);
     const report = await injectFault(supervisor, fault);
     print(`#${report.id} ${formatFault(fault, names)}`);
     if (seconds === undefined) {
@@ -88,7 +94,7 @@ export async function applyFault(
     }
     await sleep(seconds * 1000);
     const finalReport = await supervisor.call('undo', { id: report.id });
-    print(`#${finalReport.id} healed: ${formatEffect(finalReport)}`);
+    print(formatHealing(cluster, finalReport));
     return { report: finalReport };
   });
 }
@@ -123,16 +129,29 @@ export async function healFaults(
     const healed = await Promise.all(
       selectedFaults.map(({ id }) => supervisor.call('undo', { id })),
     );
-    const lines = healed.map((report) =>
-      report.left === true
-        ? `#${report.id} could not be healed: ${report.error} (to retry: hermes cluster heal ${report.id}${nameFlag(cluster)})`
-        : `#${report.id} healed: ${report.error ?? formatEffect(report)}`,
-    );
+    const lines = healed.map((report) => formatHealing(cluster, report));
     if (healed.length === 0) lines.push('no active faults');
     const down = describeKills(cluster, (await supervisor.call('describe', {})).faults);
     if (down !== undefined) lines.push(`  still down: ${down}`);
     return { healed, lines };
   });
+}
+
+/** An error leaves something to heal, unless it only explains why a join or a leave never took effect. */
+export function isUnhealed({ error, left: isActive, counters }: FaultReport): boolean {
+  const { joined, dismissed, left, returned = 0 } = counters;
+  const isRestored = (joined === 0 && dismissed !== undefined) || (left === 0 && returned > 0);
+  return isActive === true || (error !== undefined && !isRestored);
+}
+
+function formatHealing(cluster: string, report: FaultReport): string {
+  const { id, error, left, nodes, counters } = report;
+  if (!isUnhealed(report)) return `#${id} healed: ${error ?? formatEffect(report)}`;
+  const rejoin = counters['returned'] === 0 ? `join --node ${nodes[0]}` : undefined;
+  const retry = left === true ? `heal ${id}` : rejoin;
+  const hint =
+    retry === undefined ? '' : ` (to retry: hermes cluster ${retry}${nameFlag(cluster)})`;
+  return `#${id} could not be healed: ${error}${hint}`;
 }
 
 /** Names the killed nodes, if there are any, and the command that restarts them. */

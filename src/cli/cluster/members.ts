@@ -175,7 +175,7 @@ export async function waitUntilMember(
 }
 
 /** Returns a string that changes whenever the node makes progress. */
-function progressKey(status: NodeStatus | undefined): string {
+export function progressKey(status: NodeStatus | undefined): string {
   return status === undefined
     ? ''
     : `${status.state} ${status.epoch} ${status.incarnation} ${status.transfer?.keys} ${status.transfer?.progress}`;
@@ -207,7 +207,7 @@ function createLostError(
   return new UserError(`${name} cannot join: ${problem} (LOST).`, capitalize(remedy));
 }
 
-/** A node of a log-based protocol does not retry its join after the command has ended. */
+/** A node of a log-based protocol does not retry its join after the command has ended, although a Raft leader may complete it. */
 export function describeOpenJoin(
   name: NodeName,
   { areFixed }: Pick<Voters, 'areFixed'>,

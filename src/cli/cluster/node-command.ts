@@ -1,4 +1,4 @@
-/** The base class of `hermes cluster kill|pause|resume|restart`, which all take a list of nodes. */
+/** The base class of `hermes cluster pause|resume`, which both take a list of nodes. */
 import { HermesCommand } from '../hermes-command.ts';
 import { Flags } from '../oclif.ts';
 
@@ -9,7 +9,7 @@ export abstract class NodeCommand extends HermesCommand {
   };
 
   /** The function in `nodes.ts` that implements the command. */
-  protected abstract readonly act: 'killNodes' | 'pauseNodes' | 'restartNodes' | 'resumeNodes';
+  protected abstract readonly act: 'pauseNodes' | 'resumeNodes';
 
   async run(): Promise<object> {
     const { argv, flags } = await this.parse({

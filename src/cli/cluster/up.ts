@@ -11,6 +11,7 @@ import type { ClusterDescription } from '../../cluster/supervisor/supervisor-con
 import { withSupervisor } from '../../cluster/supervisor/with-supervisor.ts';
 import { findTool } from '../../cluster/netns/tool.ts';
 import { fetchClusterReport, type ClusterReport } from './cluster-status.ts';
+import { protectData } from './keep-data.ts';
 import { nameFlag } from './status-text.ts';
 
 /** Lines longer than this are wrapped. */
@@ -66,6 +67,7 @@ export async function startCluster(
   const system = await runtime.open(target, options, onPhase, signal);
   const ms = Math.round(performance.now() - startedAt);
   return withSupervisor(name, async (_, description) => {
+    await protectData(description);
     const result = { ...(await fetchClusterReport(description)), why, ms };
     return { ...result, lines: [formatStartedCluster(result, description)] };
   }).finally(() => system.stop());

@@ -117,6 +117,11 @@ class DockerDriver extends EngineDriver<DockerOptions, NodeContainer> implements
     return this.channel(node, NODE_USER).call('awaitWrite', { directory: INSIDE.data });
   }
 
+  async fetchData(node: NodeName, directory: string): Promise<void> {
+    const copy = ['cp', `${this.sandbox(node)}:${INSIDE.data}/.`, directory];
+    await this.engine.step(`copy the data of ${node}`, copy, { timeoutMs: 0 });
+  }
+
   async erase(node: NodeName): Promise<void> {
     const exec = ['exec', '--user', NODE_USER, '--workdir', INSIDE.data, this.sandbox(node)];
     await this.engine.step(`erase the data of ${node}`, [...exec, INSIDE.node, '-e', ERASE]);

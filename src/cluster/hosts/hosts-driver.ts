@@ -2,8 +2,9 @@
  * The driver of a cluster that spans several hosts, on each of which an agent runs a `Machine`. The link proxies stay on
  * this machine, so each link runs from one host to its proxy and on to the other host, through both SSH connections.
  */
+import { appendFileSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import { nodeId } from '../../base/node-name.ts';
 import type { NodeName } from '../../base/operation.ts';
@@ -105,6 +106,18 @@ class HostsDriver implements Driver {
 
   async isListening(node: NodeName, port: number): Promise<boolean> {
     return this.#host(node).machine.isListening(node, port);
+  }
+
+  async fetchData(node: NodeName, directory: string): Promise<void> {
+    const { machine, gone } = this.#host(node);
+    if (gone) return;
+    mkdirSync(directory, { recursive: true, mode: 0o700 });
+    for (const name of await machine.listData(node)) {
+      const path = join(directory, basename(name));
+      writeFileSync(path, '', { mode: 0o600 });
+      for (let chunk; (chunk = await machine.readData(node, name, statSync(path).size)) !== '';)
+        appendFileSync(path, chunk, 'base64');
+    }
   }
 
   erase(node: NodeName): Promise<void> {

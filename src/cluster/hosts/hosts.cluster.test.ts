@@ -6,6 +6,7 @@ import type { FaultReport, Link } from '../../nemesis/fault.ts';
 import { conforms, type SystemUnderTest } from '../target.case.ts';
 import type { System, SystemEvent } from '../system.ts';
 import type { Target } from '../target.ts';
+import { expectSavedKey, run, startWithKey } from '../../cli/cluster/saved-data.case.ts';
 import { examineHosts } from '../../cli/doctor/hosts.ts';
 import {
   eventually,
@@ -145,6 +146,12 @@ describe.skipIf(reason !== undefined)(
       const store = ['--store', join(machines.dir, 'runs')];
       const { code, stdout, stderr } = await start([...flags, ...store], {}, 'bin/run.js').ended;
       expect(code, stdout + stderr).toBe(0);
+    });
+
+    test('cluster down fetches the data from the hosts (nightly)', async () => {
+      const basePort = await startWithKey('--hosts m1,m2 --protocol raft');
+      await expectSavedKey(await run('down'), basePort, 2);
+      expect(onHosts(['m1', 'm2'])).toEqual([]);
     });
 
     test('binds plain processes and their forwarded ports only to loopback', async () => {

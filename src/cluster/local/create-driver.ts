@@ -25,6 +25,7 @@ const ABSENT: Record<Exclude<keyof Driver, keyof LocalDriver | 'forward'>, undef
   spawn: undefined,
   companion: undefined,
   awaitWrite: undefined,
+  fetchData: undefined,
   replace: undefined,
   awaitReplacement: undefined,
   awaitReadiness: undefined,

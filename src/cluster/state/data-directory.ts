@@ -19,6 +19,7 @@ import {
 } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
+import { moveDataAside } from './saved-data.ts';
 
 const PREFIX = '.hermes-data-';
 
@@ -86,8 +87,9 @@ function ancestors(path: string): string[] {
   return parent === path ? [] : [parent, ...ancestors(parent)];
 }
 
-/** Removes a cluster's directory, and its data wherever that is stored. */
-export function removeClusterDirectory(dir: string): void {
+/** Removes a cluster's directory, and its data wherever that is stored. Returns the path of any data that was kept. */
+export function removeClusterDirectory(dir: string): string | undefined {
+  const saved = moveDataAside(dir);
   const link = join(dir, 'data');
   if (lstatSync(link, { throwIfNoEntry: false })?.isSymbolicLink() === true) {
     const data = readlinkSync(link);
@@ -96,6 +98,7 @@ export function removeClusterDirectory(dir: string): void {
     if (owned && basename(data).startsWith(PREFIX)) removeTree(data);
   }
   removeTree(dir);
+  return saved;
 }
 
 /**

@@ -12,6 +12,7 @@ import { makeDirectory } from '../../history/make-directory.ts';
 import { Rpc } from '../control/rpc.ts';
 import { lastLines } from '../local/node-process.ts';
 import { removeClusterDirectory } from '../state/data-directory.ts';
+import { describeSavedData } from '../state/saved-data.ts';
 import { clusterDir, clusterNames, FILES, makeStateRoot } from '../state/state-directory.ts';
 import { withTimeout } from '../../base/timers.ts';
 import type { ControlCalls, ClusterDescription, SupervisorConfig } from './supervisor-config.ts';
@@ -42,8 +43,10 @@ export async function findSupervisor(name: string): Promise<SupervisorClient | u
     await sleep(50);
   }
   // HERMES_STATE may contain unrelated directories, which must not be removed.
-  if (existsSync(FILES.control(dir)) || existsSync(FILES.holderLog(dir)))
-    removeClusterDirectory(dir);
+  if (!existsSync(FILES.control(dir)) && !existsSync(FILES.holderLog(dir))) return undefined;
+  const saved = removeClusterDirectory(dir);
+  if (saved !== undefined)
+    process.stderr.write(`cluster ${name} stopped unexpectedly; ${describeSavedData(saved)}\n`);
   return undefined;
 }
 

@@ -126,6 +126,8 @@ export interface ControlCalls {
   spawn: { args: { node: NodeName; argv: readonly string[]; group: number }; result: string };
   /** Calls a method of the driver's `companion`. */
   companion: { args: { method: string; args: unknown }; result: unknown };
+  /** Copies the data of the stopped members into the cluster's directory, unless it is there already. */
+  fetchData: { args: Record<never, never>; result: void };
   /** Removes the files of a member that is down. */
   erase: { args: { node: NodeName }; result: void };
   /** Injects a fault. If its id is 0, the supervisor assigns one and returns it in the report. */

@@ -213,6 +213,10 @@ export class Supervisor {
         ),
       companion: ({ method, args }) =>
         createObjectHandler(cluster.driver.companion ?? {})(method, args),
+      fetchData: () =>
+        forEachNode(({ name }) =>
+          cluster.driver.fetchData?.(name, FILES.data(this.#config.dir, name)),
+        ),
       erase: ({ node }) => cluster.erase([node]),
       inject: ({ fault }) => this.#faults.inject(fault, caller),
       undo: ({ id }) => this.#faults.undo(id),

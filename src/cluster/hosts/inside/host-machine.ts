@@ -1,8 +1,9 @@
 /** A host's part of a cluster. It streams the logs to the controlling machine, and stands in for the other hosts. */
 import { once } from 'node:events';
 import { openSync, readSync } from 'node:fs';
+import { open as openFile, readdir } from 'node:fs/promises';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
-import { delimiter } from 'node:path';
+import { delimiter, join } from 'node:path';
 import { StringDecoder } from 'node:string_decoder';
 import { getOrCreate } from '../../../base/get-or-create.ts';
 import type { NodeName } from '../../../base/operation.ts';
@@ -53,6 +54,18 @@ export class HostMachine extends Machine {
     if (requested === undefined) return super.start(node, program);
     const PATH = [requested, process.env['PATH']].join(delimiter);
     return super.start(node, { ...program, env: { ...program.env, PATH } });
+  }
+
+  listData(node: NodeName): Promise<string[]> {
+    return readdir(this.dataDir(node));
+  }
+
+  /** Returns a chunk of a member's file in base64, which is empty at the end of the file. */
+  async readData(node: NodeName, name: string, position: number): Promise<string> {
+    const file = await openFile(join(this.dataDir(node), name));
+    const buffer = Buffer.alloc(MAX_CHUNK_BYTES);
+    const { bytesRead } = await file.read({ buffer, position }).finally(() => file.close());
+    return buffer.toString('base64', 0, bytesRead);
   }
 
   /** Gives the bridge the addresses of a member on another host, or takes them away, so that `listen` can use them. */

@@ -1,0 +1,64 @@
+/** No cluster command loses data, or leaves a fault or a node that does not serve, without saying so. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, afterEach, expect, test } from 'vitest';
+import { stopAllClusters } from '../../src/cli/cluster/down.ts';
+import { expectSavedKey, run, send, startWithKey } from '../../src/cli/cluster/saved-data.case.ts';
+import { findClusterProcesses, usePrivateStateDirectory } from '../../src/cluster/lab.case.ts';
+import { listClusters } from '../../src/cluster/supervisor/supervisor-client.ts';
+import { eventually } from '../../src/kv/server/replicas.case.ts';
+import { loadProtocol } from '../../src/kv/protocols/protocols.ts';
+
+const state = usePrivateStateDirectory();
+afterEach(() => stopAllClusters());
+afterAll(() => state.remove());
+
+const IN_MEMORY = 'durable' in loadProtocol('hermes')!.options ? ' --option durable=false' : '';
+
+test('down deletes an empty store, and moves any other aside', async () => {
+  await send((await startWithKey('--protocol raft --nodes 1')) + 1, 'DEL k');
+  expect(await run('down')).toBe('0 ✔ cluster default is down\n');
+  expect(existsSync(join(state.root, '.saved'))).toBe(false);
+
+  const basePort = await startWithKey('--protocol raft');
+  await run('kill n1 n2 n3');
+  await expectSavedKey(await run('down'), basePort, 3);
+});
+
+test('the data outlasts a crash of the supervisor (nightly)', async () => {
+  const basePort = await startWithKey('--protocol raft --nodes 1');
+  process.kill((await listClusters())[0]!.pid, 'SIGKILL');
+  await eventually(async () => findClusterProcesses(state.root).length === 0);
+  await expectSavedKey(await run('status'), basePort, 1);
+});
+
+test('a kill of the last copy in memory needs --yes, and a restart then fails', async () => {
+  await startWithKey(`--time-scale 2${IN_MEMORY}`);
+  const refusal = /^254 .*only in memory.*\n.*--yes/;
+  expect(await run('kill n1 n2')).toMatch(/^0 /);
+  expect(await run('kill n3')).toMatch(refusal);
+  expect(await run('fault kill:one n3')).toMatch(refusal);
+  expect(await run('kill n3 --yes')).toMatch(/^0 .*all data is lost/s);
+  expect(await run('restart n1 n2 n3')).toMatch(/^254 .*\(LOST\).*cluster reset/s);
+  expect(await run('down')).toMatch(/^0 .*\n.*only in memory, and are lost\n$/);
+});
+
+test('a node that still copies the data is no copy, and its restart fails when it stalls (nightly)', async () => {
+  const basePort = await startWithKey(IN_MEMORY.trim() || '--nodes 3');
+  await run('kill n1');
+  await run('partition n1');
+  expect(await run('restart n1')).toMatch(/^254 .*does not serve: no progress for 15/s);
+  expect(await run('kill n2 n3')).toMatch(/^254 .*--yes/s);
+  expect(await run('heal')).toMatch(/^0 /);
+  await eventually(async () => (await send(basePort + 1, 'GET k')) === 'v');
+  expect(await run('kill n2 n3')).toMatch(/^0 /);
+});
+
+test('heal fails if a node cannot rejoin (nightly)', async () => {
+  await startWithKey('--protocol raft');
+  await run('fault member:leave n3');
+  await run('kill n1 n2');
+  expect(await run('heal')).toMatch(/^254 .*could not be healed: n3 did not.*join --node n3/s);
+  expect(await run('restart n1 n2')).toMatch(/^0 /);
+  expect(await run('join --node n3')).toMatch(/^0 /);
+});

@@ -1,0 +1,28 @@
+/** Keeps the data of a cluster whose directory is about to be removed. */
+import { existsSync, mkdirSync, renameSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { shellQuote } from '../../base/shell-quote.ts';
+
+/** The script that starts the nodes on their data. Data without it is disposable. */
+export function getStartScript(data: string): string {
+  return join(data, 'start.sh');
+}
+
+/** Moves the data of a stopped cluster to `STATE/.saved`, unless it is disposable, and returns its new path. */
+export function moveDataAside(clusterDir: string): string | undefined {
+  const data = join(clusterDir, 'data');
+  if (!existsSync(getStartScript(data))) return undefined;
+  const time = new Date().toISOString().replaceAll(/[-:]/g, '');
+  const saved = join(dirname(clusterDir), '.saved', `${basename(clusterDir)}-${time}`);
+  mkdirSync(dirname(saved), { recursive: true, mode: 0o700 });
+  renameSync(data, saved);
+  return saved;
+}
+
+export function describeSavedData(saved: string): string {
+  return [
+    'its data may hold your keys, so it was moved aside',
+    `  to use it:    ${shellQuote(getStartScript(saved))}`,
+    `  to delete it: rm -r ${shellQuote(saved)}`,
+  ].join('\n');
+}
