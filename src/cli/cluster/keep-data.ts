@@ -13,6 +13,7 @@ import { isReplica } from '../../cluster/target/target-spec.ts';
 import { keyCount } from '../../kv/server/client-info.ts';
 import { fetchStatus, sendCommand } from '../../kv/target/replica-admin.ts';
 import type { ReplicaTargetOptions } from '../../kv/target/replica.ts';
+import { keepsOnlyMemory } from './last-copy.ts';
 import { nameFlag } from './status-text.ts';
 
 const READ_TIMEOUT_MS = 2_000;
@@ -43,7 +44,11 @@ export async function keepData(
     rmSync(getStartScript(getDataRoot(description)), { force: true });
     return {};
   }
-  if (medium === 'memory') return { lost: true };
+  const signal = AbortSignal.timeout(READ_TIMEOUT_MS);
+  const statuses = await Promise.all(
+    members.map((node) => fetchStatus(node, signal).catch(() => undefined)),
+  );
+  if (medium === 'memory' || statuses.some(keepsOnlyMemory)) return { lost: true };
   try {
     await Promise.all(nodes.map((node) => supervisor.call('retire', { node: node.name })));
     mkdirSync(getDataRoot(description), { recursive: true, mode: 0o700 });
