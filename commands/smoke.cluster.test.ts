@@ -15,10 +15,10 @@ test('a run with the default faults is valid and prints a short summary', async 
   expect(stdout, stderr).toMatch(/^✔ valid {3}[\d,]+ operations on \d+ keys are linearizable\n/);
   expect(stdout).toMatch(/\n {2}tested +hermes, 5 nodes, rmw workload, 30 clients/);
   expect(stdout).toMatch(/\n {2}handovers +[1-9]\d* to a new majority/);
-  expect(stdout).toMatch(/\n {2}faults +[1-9]\d* of \d+ took effect: .*kill/);
+  expect(stdout).toMatch(/\n {2}faults +[1-9]\d* of \d+ took effect: .*disk/);
   expect(stdout).toMatch(
     /\n {2}report +\S+report\.html\n {2}repeat +node bin\/run\.js fuzz --seed 1\n/,
   );
-  expect(stdout).not.toMatch(/zones|self-check/);
+  expect(stdout).not.toMatch(/zones|self-check|exits/);
   expect(code).toBe(0);
 });

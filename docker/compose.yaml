@@ -6,8 +6,6 @@
 #   docker compose -f docker/compose.yaml up -d
 #   redis-cli -p 7101 set greeting hello && redis-cli -p 7103 get greeting
 #   docker compose -f docker/compose.yaml down --volumes
-#
-# Replicas keep their data only in memory, so stop at most a minority of them at a time.
 
 services:
   n1:

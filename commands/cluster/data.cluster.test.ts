@@ -7,13 +7,10 @@ import { expectSavedKey, run, send, startWithKey } from '../../src/cli/cluster/s
 import { findClusterProcesses, usePrivateStateDirectory } from '../../src/cluster/lab.case.ts';
 import { listClusters } from '../../src/cluster/supervisor/supervisor-client.ts';
 import { eventually } from '../../src/kv/server/replicas.case.ts';
-import { loadProtocol } from '../../src/kv/protocols/protocols.ts';
 
 const state = usePrivateStateDirectory();
 afterEach(() => stopAllClusters());
 afterAll(() => state.remove());
-
-const IN_MEMORY = 'durable' in loadProtocol('hermes')!.options ? ' --option durable=false' : '';
 
 test('down deletes an empty store, and moves any other aside', async () => {
   await send((await startWithKey('--protocol raft --nodes 1')) + 1, 'DEL k');
@@ -33,7 +30,7 @@ test('the data outlasts a crash of the supervisor (nightly)', async () => {
 });
 
 test('a kill of the last copy in memory needs --yes, and a restart then fails', async () => {
-  await startWithKey(`--time-scale 2${IN_MEMORY}`);
+  await startWithKey('--time-scale 2 --option durable=false');
   const refusal = /^254 .*only in memory.*\n.*--yes/;
   expect(await run('kill n1 n2')).toMatch(/^0 /);
   expect(await run('kill n3')).toMatch(refusal);
@@ -44,7 +41,7 @@ test('a kill of the last copy in memory needs --yes, and a restart then fails', 
 });
 
 test('a node that still copies the data is no copy, and its restart fails when it stalls (nightly)', async () => {
-  const basePort = await startWithKey(IN_MEMORY.trim() || '--nodes 3');
+  const basePort = await startWithKey('--option durable=false');
   await run('kill n1');
   await run('partition n1');
   expect(await run('restart n1')).toMatch(/^254 .*does not serve: no progress for 15/s);

@@ -61,6 +61,10 @@ export default class ClusterUpCommand extends ChangeCommand {
       default: '1',
     }),
     bug: Flags.string({ summary: 'comma-separated names or numbers of bugs to inject' }),
+    option: Flags.string({
+      summary: 'protocol options: name=value,…; durable=false keeps the data only in memory',
+      exclusive: ['target', 'compose'],
+    }),
     target: Flags.string({
       aliases: ['system'],
       summary: 'external system to run: a name from hermes targets, or a target file',

@@ -120,7 +120,7 @@ A fault that resets the TCP connections between nodes without blocking new ones.
 hermes fuzz --nemesis disconnect
 
 disk, lose-unsynced, torn
-A fault that makes a node's disk full, slow or faulty, or crashes the node during an fsync and discards unsynced writes. It tests whether a system syncs its data before responding. The Hermes protocol keeps values in memory, so only its membership state is affected.
+A fault that makes a node's disk full, slow or faulty, or crashes the node during an fsync and discards unsynced writes. It tests whether a system syncs its data before responding.
 hermes fuzz --nemesis disk:full
 
 divergent, divergence
@@ -325,8 +325,8 @@ A fault that drops a percentage of the packets between nodes. TCP retransmits th
 hermes fuzz --runtime netns --nemesis loss
 
 lost, reset
-A reason for an unknown verdict: all members of an in-memory protocol were down at the same time, so the data is gone. The replicas then reject every operation with LOST instead of serving an empty store. The command hermes cluster reset accepts the loss and starts again with no data. As an anomaly of a set, queue or log, lost means that an acknowledged element has disappeared. In the run of a test file, a reset is a schedule or a trap that breaks a connection.
-hermes fuzz --nodes 3 --nemesis kill:all
+A reason for an unknown verdict: all members were down at the same time, and none had the data on disk. The replicas then reject every operation with LOST instead of serving an empty store. The command hermes cluster reset accepts the loss and starts again with no data. As an anomaly of a set, queue or log, lost means that an acknowledged element has disappeared. In the run of a test file, a reset is a schedule or a trap that breaks a connection.
+hermes fuzz --nodes 3 --nemesis kill:all --option durable=false
 
 lost-update, lost update
 An anomaly in which two transactions read the same version of a key and both write to it, so that one overwrites the other without seeing it. Snapshot isolation, repeatable read and all stronger models forbid it.

@@ -3,7 +3,12 @@ import type { Mode } from '../base/mode.ts';
 import { didYouMean } from '../base/nearest.ts';
 import { UserError } from '../base/user-error.ts';
 import { replicaTarget } from '../kv/target/replica.ts';
-import { findMode, type Protocol } from '../kv/protocols/protocol.ts';
+import {
+  findMode,
+  getFaultModel,
+  selectPaperStorage,
+  type Protocol,
+} from '../kv/protocols/protocol.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../kv/protocols/protocols.ts';
 import { regionOptions, type Regions } from '../cluster/regions/regions.ts';
 import type { Target } from '../cluster/target.ts';
@@ -55,10 +60,11 @@ export function resolveProtocolMode(name: string): { protocol: Protocol; mode: M
 
 export function protocolSubject(name: string, sync: boolean): Subject {
   const { protocol, mode } = resolveProtocolMode(name);
+  const storage = sync ? {} : selectPaperStorage(protocol);
   const diskDurability = sync ? 'synced to disk' : 'not synced';
   return {
     name,
-    durability: protocol.survives.data === 'memory' ? 'in memory' : diskDurability,
+    durability: getFaultModel(protocol, storage).data === 'memory' ? 'in memory' : diskDurability,
     reads: mode.promises.join(', '),
     rmws: protocol.operations.includes('getset'),
     wireProtocol: () => ({ type: 'resp', unordered: true }),
@@ -69,7 +75,7 @@ export function protocolSubject(name: string, sync: boolean): Subject {
         mode: mode.name,
         timeScale,
         wideArea: regions !== undefined,
-        options: regionOptions(regions, nodes, Object.keys(protocol.options)),
+        options: { ...regionOptions(regions, nodes, Object.keys(protocol.options)), ...storage },
       }),
   };
 }

@@ -1,6 +1,7 @@
 /** The built-in store as a system under test. This is the only module of `kv` that the runner loads. */
 import { findViolation, killsNodes } from '../nemesis/constraints.ts';
 import { stretchFaults } from '../nemesis/fault.ts';
+import { planOptions } from '../runner/plan/plan-cluster.ts';
 import type { Plan } from '../runner/plan/plan.ts';
 import { regionTimeScale } from '../cluster/regions/regions.ts';
 import type { RunContext, Subject } from '../runner/plan/subject.ts';
@@ -9,7 +10,7 @@ import type { BuiltInStore } from '../cluster/target/built-in-store.ts';
 import { getSecret } from '../cluster/target/target-spec.ts';
 import { encodingForPlan } from './codec/plan-encoding.ts';
 import { getBug } from './protocols/get-bug.ts';
-import { type Protocol, restoreOptions } from './protocols/protocol.ts';
+import { type Protocol, getFaultModel, restoreOptions } from './protocols/protocol.ts';
 import { resolveProtocol } from './protocols/resolve-protocol.ts';
 import { LOG_PROTOCOLS } from './protocols/rsm/log-protocols.ts';
 import { drawConditions } from './sim/conditions.ts';
@@ -27,14 +28,18 @@ import { isSimulated } from '../base/deployment-facts.ts';
 export default {
   createSubject(request): Subject {
     const protocol = resolveProtocol(request.protocol, request.bugs);
+    const options = planOptions(request.options ?? [], [], Object.keys(protocol.options));
+    const { data, rejoinsEmpty } = getFaultModel(protocol, options);
+    const recoversAll = data === 'disk' && rejoinsEmpty === true;
     return {
-      target: replicaTarget({ protocol: protocol.name }),
+      target: replicaTarget({ protocol: protocol.name, options }),
       protocol: protocol.name,
       revision: protocol.revision,
       modes: protocol.modes ?? [],
       options: Object.keys(protocol.options),
       knobs: listKnobs(protocol),
-      volatile: true,
+      volatile: !recoversAll,
+      ...(recoversAll && { recoversAll }),
       trustedClient: true,
       strictWorkloads: true,
       independentKeys: true,
@@ -98,7 +103,11 @@ function listKnobs({ options }: Protocol): NonNullable<Subject['knobs']> {
   return Object.fromEntries(knobs);
 }
 
-function scheduleWarnings({ faults, nodes, regions }: Plan, { survives }: Protocol): string[] {
+function scheduleWarnings(
+  { faults, nodes, regions, options, revision }: Plan,
+  protocol: Protocol,
+): string[] {
+  const survives = getFaultModel(protocol, restoreOptions(protocol, options, revision));
   // The kills in a sequence check at run time that another node has the data.
   const relevant = faults.filter(
     (fault) =>

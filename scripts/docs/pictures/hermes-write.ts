@@ -17,8 +17,8 @@ const REQUEST: PlanRequest = {
   ops: 1,
   keys: 1,
   nemesis: ['none'],
-  // Virtual IDs would only lengthen the timestamps.
-  options: ['o2=false'],
+  // Virtual IDs would only lengthen the timestamps, and the picture shows the protocol of the paper.
+  options: ['o2=false', 'durable=false'],
 };
 
 export async function drawHermesWrite(): Promise<string> {

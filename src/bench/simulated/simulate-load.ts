@@ -7,7 +7,7 @@ import { Driver } from '../../kv/sim/driver.ts';
 import { Network } from '../../kv/sim/network.ts';
 import { NO_DEADLINE } from '../../kv/sim/step.ts';
 import { World } from '../../kv/sim/world.ts';
-import { scaledTiming } from '../../kv/protocols/protocol.ts';
+import { scaledTiming, selectPaperStorage } from '../../kv/protocols/protocol.ts';
 import { zipf } from '../../runner/clients/zipf.ts';
 import { resolveProtocolMode } from '../subject.ts';
 import { mergeHistograms } from '../turn.ts';
@@ -61,7 +61,8 @@ function startCluster({ store, nodes }: SimulatedLoad, costs: CostModel, seed: n
   const { protocol, mode } = resolveProtocolMode(store);
   const timing = scaledTiming(protocol);
   const wire = { keyPrefix: 'k', elementBytes: 0, valueBytes: 0 };
-  const config = { nodes, timing, options: {}, mode: mode.name, bugs: [], seed, keys: [], wire };
+  const options = selectPaperStorage(protocol);
+  const config = { nodes, timing, options, mode: mode.name, bugs: [], seed, keys: [], wire };
   const world = new World(protocol, config, { checkEvery: 0, history: false });
   const link = {
     minUs: costs.linkUs,

@@ -4,7 +4,7 @@ import { processRuntime } from '../../cluster/local/local-runtime.ts';
 import type { SimConditions } from '../../runner/plan/sim-conditions.ts';
 import { regionOptions, regionTimeScale, type Regions } from '../../cluster/regions/regions.ts';
 import type { System } from '../../cluster/system.ts';
-import type { Protocol } from '../../kv/protocols/protocol.ts';
+import { type Protocol, selectPaperStorage } from '../../kv/protocols/protocol.ts';
 import { SimSystem } from '../../kv/sim/sim-system.ts';
 import { replicaTarget } from '../../kv/target/replica.ts';
 import { resolveProtocolMode } from '../subject.ts';
@@ -16,7 +16,7 @@ export interface WanStore {
   readonly protocol: Protocol;
   readonly mode: string;
   readonly nodes: number;
-  readonly options: Readonly<Record<string, number>>;
+  readonly options: Readonly<Record<string, boolean | number>>;
 }
 
 export type WanRuntime = 'sim' | 'process';
@@ -43,7 +43,10 @@ const CONDITIONS: SimConditions = {
 export function listStores(name: string, regions: Regions): readonly WanStore[] {
   const { protocol, mode } = resolveProtocolMode(name);
   const nodes = regions.names.length;
-  const options = regionOptions(regions, nodes, Object.keys(protocol.options));
+  const options = {
+    ...regionOptions(regions, nodes, Object.keys(protocol.options)),
+    ...selectPaperStorage(protocol),
+  };
   const store = { name, protocol, mode: mode.name, nodes, options };
   if (!('fz' in protocol.options)) return [store];
   const zoneLocal = { nodes: NODES_PER_LOCAL_ZONE * nodes, options: { ...options, fz: 0 } };

@@ -49,9 +49,10 @@ test('gives compared stores equal shares of two thirds of the CPU', async () => 
   expect((await parsePlan({ cpus: '0.5' })).loads[0]?.cores).toBe(0.5);
 });
 
-test('measures an in-memory protocol only once with --sync both', async () => {
+test('measures Hermes in memory unless it must sync', async () => {
   const { subjects } = await parsePlan({ protocol: 'hermes,raft', sync: 'both' });
   expect(subjects.map(({ name, durability }) => `${name} ${durability}`)).toEqual([
+    'hermes synced to disk',
     'hermes in memory',
     'raft synced to disk',
     'raft not synced',

@@ -70,12 +70,9 @@ function syncSettings({ sync }: BenchFlags, defaults: readonly boolean[]): reado
 /** Returns the built-in protocols to measure. They do not sync to disk by default. */
 function builtInSubjects(flags: BenchFlags): readonly Subject[] {
   const names = flags.protocol ?? (flags.target === undefined ? 'hermes' : '');
-  const all = splitList(names).flatMap((name) =>
+  return splitList(names).flatMap((name) =>
     syncSettings(flags, [false]).map((synced) => protocolSubject(name, synced)),
   );
-  // Syncing makes no difference to a protocol without a log, so it is measured once.
-  const key = ({ name, durability }: Subject): string => `${name} ${durability}`;
-  return all.filter((subject, i) => all.findIndex((each) => key(each) === key(subject)) === i);
 }
 
 /** Returns the third-party stores to measure, by default both with and without syncing to disk. */

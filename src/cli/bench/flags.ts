@@ -12,7 +12,7 @@ export const BENCH_FLAGS = {
   }),
   sync: Flags.option({
     options: ['on', 'off', 'both'] as const,
-    description: 'whether stores with a log sync writes to disk',
+    description: 'whether the stores sync writes to disk',
   })(),
   nodes: Flags.string({ description: 'replicas per cluster, or a list such as 3,5,7 (default 5)' }),
   regions: Flags.string({

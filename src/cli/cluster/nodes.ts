@@ -4,6 +4,7 @@ import type { NodeName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { SupervisorClient } from '../../cluster/supervisor/supervisor-client.ts';
 import type { ClusterDescription } from '../../cluster/supervisor/supervisor-config.ts';
+import type { Target } from '../../cluster/target.ts';
 import { modeOfSpec, restoreTarget } from '../../cluster/target/restore-target.ts';
 import { clientNodes } from '../../cluster/find-node.ts';
 import { untilResponds } from '../../cluster/until-ready.ts';
@@ -64,9 +65,7 @@ export async function killNodes(
     words,
     async (supervisor, node) => {
       const report = await injectFault(supervisor, manualFault({ kind: 'kill', nodes: [node] }));
-      return report.bitten
-        ? `${node} was killed and lost its in-memory state`
-        : `${node} was already down`;
+      return report.bitten ? `${node} was killed` : `${node} was already down`;
     },
     async (description, nodes) => {
       const restartCommand = `hermes cluster restart ${nodes.join(' ')}${nameFlag(cluster)}`;
@@ -85,9 +84,9 @@ async function describeRemainingCluster(description: ClusterDescription): Promis
   const protocol = findProtocol(spec);
   if (protocol === undefined)
     return running.length === 0 ? 'no nodes are running' : `up: ${running.join(' ')}`;
-  const target = (await restoreTarget(spec)) ?? {};
+  const target: Partial<Target> = (await restoreTarget(spec)) ?? {};
   const { voters, areFixed, members, available } = await fetchVoters(description, target);
-  const isInMemory = protocol.survives.data === 'memory';
+  const isInMemory = target.survives?.data === 'memory';
   const holdsData = nodes.some(({ name, state }) => state !== 'down' && members.includes(name));
   if (isInMemory && !holdsData) return 'no members are left: all data is lost';
   if (running.length === 0)

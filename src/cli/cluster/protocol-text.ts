@@ -12,7 +12,7 @@ export function findProtocol(spec: ClusterDescription['target']): Protocol | und
 }
 
 /**
- * Explains a node's state `lost`, which concerns the whole cluster only if the data is kept in memory.
+ * Explains a node's state `lost`, which concerns the whole cluster only under Hermes and CRAQ.
  * @param flag The result of `nameFlag`.
  */
 export function explainLostState(
@@ -21,7 +21,7 @@ export function explainLostState(
   flag: string,
 ): { readonly problem: string; readonly remedy: string } {
   const reset = `to restart with an empty store: hermes cluster reset${flag}`;
-  if (protocol?.survives.data !== 'disk')
+  if (protocol === undefined || protocol.survives.rejoinsEmpty)
     return { problem: 'no node has the data any longer', remedy: reset };
   const problem = `${node} lost its disk and takes no part any longer`;
   return protocol.members === undefined

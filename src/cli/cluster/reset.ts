@@ -56,12 +56,13 @@ function assessImpact(
   const votes = statuses.filter((status) => status?.vote === 'yes').length;
   if (serving.length > 0)
     return { keys, risk: `it serves ${count(keys)} keys, and all of them will be lost` };
-  if (isOnDisk)
+  const isLost = statuses.some((status) => status?.state === 'lost');
+  if (isOnDisk && !isLost)
     return {
       keys,
       risk: 'it is not serving now, but its data is on disk, and all of it will be lost',
     };
-  if (statuses.some((status) => status?.state === 'lost'))
+  if (isLost)
     return {
       keys,
       risk: 'its data is already lost (LOST), and it will restart with an empty store',

@@ -4,6 +4,7 @@ import { clusterDir, FILES } from '../../cluster/state/state-directory.ts';
 import { replicaTarget } from '../../kv/target/replica.ts';
 import type { Runtime } from '../../cluster/runtime.ts';
 import type { Target } from '../../cluster/target.ts';
+import { planOptions } from '../../runner/plan/plan-cluster.ts';
 import { planMode } from '../../runner/plan/plan-checks.ts';
 import { resolveProtocol } from '../../kv/protocols/resolve-protocol.ts';
 import { loadTarget } from '../../runner/setup/user-modules.ts';
@@ -24,6 +25,7 @@ export interface ClusterTargetOptions extends Pick<PlanRequest, 'compose' | keyo
   readonly args: readonly string[] | undefined;
   readonly protocol: string;
   readonly bugs: readonly string[];
+  readonly option?: string | undefined;
   readonly timeScale: string;
   readonly verbose: boolean;
   readonly trace: boolean;
@@ -85,7 +87,7 @@ function resolveBuiltInTarget({
     protocol: protocol.name,
     ...(mode !== undefined && { mode: mode.name }),
     bugs: bugs.map((bug) => bug.name),
-    options: Object.assign({}, ...bugs.map(({ options }) => options ?? {})),
+    options: planOptions(options.option?.split(',') ?? [], bugs, Object.keys(protocol.options)),
     timeScale: scale,
     verbose: verbose ? 1 : 0,
     ...(trace && { traceDir: FILES.logs(clusterDir(name)) }),

@@ -42,13 +42,13 @@ export function formatStatus(
 function formatMembership({ view, leader, founders, nodes, protocol }: ClusterReport): string[] {
   if (view === undefined) return [];
   const removed = founders.filter((founder) => !nodes.some(({ name }) => name === founder));
-  // When membership is stored in a durable log, the members are the voters, so they are not listed twice.
-  const hasDurableLog = loadProtocol(protocol)?.survives.data === 'disk';
+  // Unless views remove members, the members are the voters, so they are not listed twice.
+  const hasViews = loadProtocol(protocol)?.survives.rejoinsEmpty === true;
   const voters = `voters ${founders.join(' ')}${removed.length === 0 ? '' : ` (removed: ${removed.join(' ')})`}`;
   const words = [
     ...describeMembers(view),
     `leader ${leader ?? 'none'}`,
-    ...(hasDurableLog ? [] : [voters]),
+    ...(hasViews ? [voters] : []),
   ];
   return [`  ${words.join(' · ')}`];
 }

@@ -9,6 +9,7 @@ export interface BuiltInStore<Subject> {
   createSubject(request: {
     readonly protocol?: string | undefined;
     readonly bugs?: readonly string[] | undefined;
+    readonly options?: readonly string[] | undefined;
   }): Subject;
   /** Recreates the target of a running cluster from the options that its supervisor stored. */
   restoreTarget(options: Readonly<Record<string, unknown>>, secret?: TargetSecret): Target;

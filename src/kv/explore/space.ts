@@ -4,6 +4,7 @@
  * A state consists of one endpoint per node, the ghost state and the environment. Transitions of each component are
  * memoized, so most steps are table lookups.
  */
+import type { NodeRef } from '../../base/operation.ts';
 import { Ghosts } from './ghosts.ts';
 import { Interner } from './interner.ts';
 import { checkRead } from './linearizable-path.ts';
@@ -285,7 +286,9 @@ export class Space {
     if (crashedNode !== undefined) return { name: 'crash', message: crashedNode.crash as string };
     const ghost = this.ghosts.all[part[this.#nodes] as number]!;
     const nodes = locals.map(({ state }) => state);
-    const violation = this.#invariants(nodes, [], ghost.ghost);
+    const violation = this.#invariants(nodes, [], ghost.ghost, ({ id }) =>
+      locals[id]?.disk?.syncedRecords(),
+    );
     if (violation !== undefined || !this.model.linearizable) return violation;
     const linearizable = (message: string): Violation => ({ name: 'linearizable', message });
     if (ghost.violation !== undefined) return linearizable(ghost.violation);
@@ -331,8 +334,10 @@ export class Space {
     nodes: readonly unknown[],
     messages: readonly unknown[],
     ghost: unknown,
+    findSyncedLog: (ref: NodeRef) => readonly unknown[] | undefined = () => undefined,
   ): Violation | undefined {
-    const world = { nodes, messages, ghost, atUs: 0, trueUs: (_: number, us: number) => us };
+    const trueUs = (_: number, us: number): number => us;
+    const world = { nodes, messages, ghost, atUs: 0, trueUs, findSyncedLog };
     for (const name in this.model.invariants) {
       const message = this.model.invariants[name]!(world);
       if (message !== undefined) return { name, message };

@@ -8,6 +8,16 @@ type Entry =
   | { readonly lsn: number; readonly record: unknown }
   | { readonly lsn: number; readonly checkpoint: readonly unknown[] };
 
+/** A fuzzy checkpoint, whose slices are read one per sync so that steps come in between. */
+interface Compaction {
+  readonly lsn: number;
+  readonly readSlice: (maxBytes: number) => unknown;
+  readonly slices: unknown[];
+  readonly records: readonly unknown[];
+  /** The last position at the time when the last slice was read. */
+  endLsn?: number;
+}
+
 interface Deferred<E> {
   readonly after: number;
   readonly effect: E;
@@ -28,6 +38,9 @@ export class Disk<E> {
   #syncedLsn: number | undefined;
   #log: Entry[] = [];
   #deferred: Deferred<E>[] = [];
+  #compaction: Compaction | undefined;
+  /** The records of the first `entryCount` entries, which are durable. */
+  #synced = { records: [] as unknown[], entryCount: 0 };
 
   append(record: unknown): number {
     this.#log.push({ lsn: ++this.lsn, record });
@@ -35,8 +48,35 @@ export class Disk<E> {
   }
 
   checkpoint(records: readonly unknown[]): number {
+    this.#compaction = undefined;
     this.#log.push({ lsn: ++this.lsn, checkpoint: records });
     return this.lsn;
+  }
+
+  /** See `Effects.compact`. As on a real disk, it is skipped if another is in progress. */
+  compact(readSlice: Compaction['readSlice'], records: readonly unknown[]): void {
+    this.#compaction ??= { lsn: this.lsn, readSlice, slices: [], records };
+  }
+
+  get isCompacting(): boolean {
+    return this.#compaction !== undefined;
+  }
+
+  #advanceCompaction(compaction: Compaction): void {
+    const { lsn, readSlice, slices, records } = compaction;
+    // The slices grow, so that a store of any size needs few syncs.
+    const slice = compaction.endLsn === undefined ? readSlice(4 ** slices.length) : undefined;
+    if (slice !== undefined) return void slices.push(slice);
+    compaction.endLsn ??= this.lsn;
+    if (compaction.endLsn > this.durableLsn) return;
+    const later = this.#log.filter((entry) => entry.lsn > lsn);
+    this.#replaceLog([{ lsn, checkpoint: [...slices, ...records] }, ...later]);
+  }
+
+  #replaceLog(entries: Entry[]): void {
+    this.#log = entries;
+    this.#compaction = undefined;
+    this.#synced = { records: [], entryCount: 0 };
   }
 
   /**
@@ -60,6 +100,7 @@ export class Disk<E> {
   finishSync(): void {
     if (this.syncingLsn > this.durableLsn) this.#syncedLsn = undefined;
     this.durableLsn = Math.max(this.durableLsn, this.syncingLsn);
+    if (this.#compaction !== undefined) this.#advanceCompaction(this.#compaction);
   }
 
   /**
@@ -94,14 +135,14 @@ export class Disk<E> {
   /** Simulates a crash, which discards unsynced records and the effects that wait for them. */
   dropUnsynced(): void {
     this.#deferred = [];
-    this.#log = this.#log.filter((entry) => entry.lsn <= this.durableLsn);
+    this.#replaceLog(this.#log.filter((entry) => entry.lsn <= this.durableLsn));
     this.lsn = this.durableLsn;
     this.syncingLsn = this.durableLsn;
   }
 
   /** Simulates replacing the disk with an empty one. */
   wipe(): void {
-    this.#log = [];
+    this.#replaceLog([]);
   }
 
   /** Returns the records that the next incarnation recovers: the last checkpoint and everything appended after it. */
@@ -111,6 +152,21 @@ export class Disk<E> {
       if ('checkpoint' in entry) records = [...entry.checkpoint];
       else records.push(entry.record);
     return records;
+  }
+
+  /** Returns the records that a power loss would leave. The array grows in place until a checkpoint or a crash. */
+  syncedRecords(): readonly unknown[] {
+    const synced = this.#synced;
+    for (
+      ;
+      (this.#log[synced.entryCount]?.lsn ?? Infinity) <= this.durableLsn;
+      synced.entryCount++
+    ) {
+      const entry = this.#log[synced.entryCount] as Entry;
+      if ('checkpoint' in entry) synced.records = [...entry.checkpoint];
+      else synced.records.push(entry.record);
+    }
+    return synced.records;
   }
 
   /** Returns an independent copy, so that the explorer can branch. */

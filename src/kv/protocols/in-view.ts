@@ -1,16 +1,19 @@
 /** Code shared by the data paths of all view-based protocols. */
 import type { KeyLike } from '../../base/key-view.ts';
 import type { NodeRef, Result } from '../../base/operation.ts';
-import type { Effects } from './machine.ts';
+import type { DataLog } from './data-log.ts';
+import type { Config, Effects } from './machine.ts';
 import { type MembershipHints, type View, DATA_LOST_MESSAGE } from './membership.ts';
 import { failure } from './results.ts';
 
 /** The part of a data path that the membership service interacts with. `out` and `nowUs` belong to the current step. */
 export interface DataPath {
+  readonly config: Config;
   readonly self: NodeRef;
   leaseUntilUs: number;
   /** Whether the membership service has reported that every copy of the data is lost. */
   lost: boolean;
+  readonly log: DataLog;
   readonly counters: { dropped: number };
   nowUs: number;
   out: Effects<never, never>;

@@ -114,10 +114,10 @@ export interface Effects<M, R> {
   /** Responds to a request or an admin command, at most once. The response is lost if the client has disconnected. */
   reply(id: number, result: Result, after?: number): void;
   /**
-   * Like `send` and `reply` with `after` set to 0, for a message or a value that is only borrowed: the state machine
+   * Like `send`, and `reply` with `after` set to 0, for a message or a value that is only borrowed: the state machine
    * reuses it after the call. A host that stores its effects omits these methods, and receives copies instead.
    */
-  sendBorrowed?(to: readonly NodeId[], message: M): void;
+  sendBorrowed?(to: readonly NodeId[], message: M, after: number): void;
   replyBorrowed?(id: number, value: BorrowedResult): void;
   /**
    * Appends a record to the log and returns its one-based position. It is written in the background, and the `durable`
@@ -130,6 +130,12 @@ export interface Effects<M, R> {
    * keep appending to those, and replace them later or never.
    */
   checkpoint(records: readonly R[], isRedundant?: boolean): number;
+  /**
+   * Writes a redundant *fuzzy* checkpoint, which consists of the slices and then `records`. The host reads the slices between
+   * later steps until one is undefined, and replaces the log only when the records of those steps are durable. It stops reading
+   * after a call of `checkpoint`. A host that omits this method or returns false needs such a call instead.
+   */
+  compact?(readSlice: (maxBytes: number) => R | undefined, records: readonly R[]): boolean;
   /** Asks the host to test its disk, and to submit `Protocol.healthyDiskCommand` if that succeeds. */
   probeDisk?(): void;
   /**
@@ -164,10 +170,16 @@ export function resend<M>(
   else out.sendUnlessInTransit(to, message, { name, isRetransmission: true }, after);
 }
 
-/** Sends either the original or a retransmission of a message at once, for a sender that cannot distinguish them. */
-export function sendOnce<M>(out: Effects<M, never>, to: NodeId, message: M, name: string): void {
-  if (out.sendUnlessInTransit === undefined) out.send(to, message, 0);
-  else out.sendUnlessInTransit(to, message, { name, isRetransmission: false }, 0);
+/** Sends either the original or a retransmission of a message, for a sender that cannot distinguish them. */
+export function sendOnce<M>(
+  out: Effects<M, never>,
+  to: NodeId,
+  message: M,
+  name: string,
+  after = 0,
+): void {
+  if (out.sendUnlessInTransit === undefined) out.send(to, message, after);
+  else out.sendUnlessInTransit(to, message, { name, isRetransmission: false }, after);
 }
 
 export function setOwnedTimer(out: Effects<never, never>, owner: TimerOwner, inUs: number): void {
@@ -216,6 +228,11 @@ export interface GlobalState<S, M, G> {
   /** Returns the true time in µs at which the clock of `node` reads `us`, or the current time if that has passed. */
   trueUs(node: NodeId, us: number): number;
   /**
+   * Returns the synced records on the disk of an incarnation, whether or not it is running, unless that disk was destroyed.
+   * The array may be extended in place. Scripts omit this method.
+   */
+  findSyncedLog?(ref: NodeRef): readonly unknown[] | undefined;
+  /**
    * The nodes and keys that changed since the last successful invariant check. If set, `messages` holds only the
    * messages sent since then. If unset, the whole state is checked.
    */
@@ -231,6 +248,16 @@ export interface RecentChanges<S> {
 /** Returns a description of the violation, or undefined if the invariant holds. */
 export type Invariant<S, M, G> = (world: GlobalState<S, M, G>) => string | undefined;
 
+export interface MachineBoot<S, Records> {
+  readonly incarnation: number;
+  readonly records: Records;
+  /**
+   * The state of the previous incarnation, if the node reincarnated without a process restart. Only an injected bug uses
+   * it.
+   */
+  readonly former?: S;
+}
+
 /**
  * A protocol implemented as a deterministic state machine.
  *
@@ -242,17 +269,11 @@ export type Invariant<S, M, G> = (world: GlobalState<S, M, G>) => string | undef
  */
 export interface Machine<S, M, R, A, G> {
   /** Creates the state of a booting node from its recovered log and a new incarnation number. */
-  init(
+  init(config: Config, boot: MachineBoot<S, readonly R[]>, nowUs: number, out: Effects<M, R>): S;
+  /** Like `init`, but reads the records once, so that a server need not hold a log that may exceed its memory. */
+  initFromStream?(
     config: Config,
-    boot: {
-      readonly incarnation: number;
-      readonly records: readonly R[];
-      /**
-       * The state of the previous incarnation, if the node reincarnated without a process restart. Only an injected bug
-       * uses it.
-       */
-      readonly former?: S;
-    },
+    boot: MachineBoot<S, Iterable<R>>,
     nowUs: number,
     out: Effects<M, R>,
   ): S;

@@ -7,6 +7,7 @@
 import type { Reader, Writer } from '../../base/bytes.ts';
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeId, NodeRef } from '../../base/operation.ts';
+import type { DataLog } from './data-log.ts';
 import type { Config, Effects, Input } from './machine.ts';
 
 /** The membership configuration of one epoch. */
@@ -37,6 +38,8 @@ export interface ViewPort {
   lost(lost: boolean): void;
   /** Present if the data path frees its deleted keys by sweeps. */
   readonly sweeps?: SweepPort;
+  /** Present if the data path is durable. It then shares the log, which the membership service must not compact. */
+  readonly log?: DataLog;
 }
 
 export interface SweepPort {
@@ -73,6 +76,8 @@ export interface Membership<S, M, R, A> {
   caughtUp(s: S, nowUs: number, out: Effects<M, R>): void;
   /** Handles the data path's report that it holds back new updates and has completed the others. */
   drained?(s: S, nowUs: number, out: Effects<M, R>, port: ViewPort): void;
+  /** Returns the records that a checkpoint must keep. */
+  listRecords(s: S): R[];
   standing(s: S, nowUs: number): MembershipStatus;
   save(s: S, w: Writer): void;
   load(r: Reader, config: Config): S;
@@ -125,6 +130,11 @@ export function firstView(members: readonly NodeId[]): View {
 /** Reports whether a view is that of a sweep. Any other view but the first keeps the generation of some full member. */
 export function isSweep({ epoch, full, gen }: View): boolean {
   return epoch > 1 && full.every(({ id }) => gen[id] === epoch);
+}
+
+/** P-6: reports whether a full member of a later view is an *heir*, which replaces an earlier incarnation of itself in `before`. */
+export function isHeir(before: View, ref: NodeRef): boolean {
+  return before.full.some(({ id, inc }) => id === ref.id && inc < ref.inc);
 }
 
 /** Reports whether the incarnation is in the view, as either a full member or a shadow. */

@@ -1,9 +1,9 @@
 import type { NodeId, NodeRef } from '../../base/operation.ts';
-import { type View, listMemberIds } from './membership.ts';
+import { type View, isHeir, listMemberIds } from './membership.ts';
 
 /**
- * Builds the successor of `before` with these members. Existing members keep their generation, and new ones get the new
- * epoch. The `replicas` that are not among them are recorded as evicted.
+ * Builds the successor of `before` with these members. Existing members and their heirs keep their generation, and new
+ * ones get the new epoch. The `replicas` that are not among them are recorded as evicted.
  */
 export function nextView(
   before: View,
@@ -17,8 +17,11 @@ export function nextView(
   );
   const gen: Record<NodeId, number> = {};
   const maxInc: Record<NodeId, number> = { ...before.maxInc };
-  for (const { id, inc } of [...full, ...shadow]) {
-    gen[id] = previousIncarnations.get(id) === inc ? (before.gen[id] ?? epoch) : epoch;
+  for (const ref of [...full, ...shadow]) {
+    const { id, inc } = ref;
+    const stays =
+      previousIncarnations.get(id) === inc || (full.includes(ref) && isHeir(before, ref));
+    gen[id] = stays ? (before.gen[id] ?? epoch) : epoch;
     maxInc[id] = Math.max(maxInc[id] ?? 0, inc);
   }
   const members = listMemberIds({ full, shadow });

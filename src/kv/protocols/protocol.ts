@@ -61,6 +61,8 @@ export interface FaultModel {
    * may crash at once, and the cluster recovers when a majority restarts with its disks.
    */
   readonly data: 'memory' | 'disk';
+  /** Set if a node that the others have removed discards its data, and must copy it again to rejoin. */
+  readonly rejoinsEmpty?: true;
   /**
    * The protocol's clock assumptions. With `leases`, clocks may drift and jump only within the bounds that leases
    * assume. With `free`, they are unconstrained.
@@ -126,6 +128,7 @@ export interface Protocol<S = any, M = any, R = any, A = any, G = any> {
   readonly operations: readonly OpName[];
   /** The modes and their consistency guarantees. The first is the default. */
   readonly modes: readonly [Mode, ...Mode[]];
+  /** The fault model under the default options. See `getFaultModel`. */
   readonly survives: FaultModel;
   /** Whether quiescent members converge on every key, so that any divergence is an error. */
   readonly converges: boolean;
@@ -154,6 +157,10 @@ export interface Protocol<S = any, M = any, R = any, A = any, G = any> {
   };
   /** Returns the number of bytes that deleted values have left allocated, and that new values can reuse. */
   countReusableBytes?(s: S): number;
+  /** Returns the size of the next checkpoint, unless the data is in memory. The server keeps that much disk space free. */
+  countCheckpointBytes?(s: S): number | undefined;
+  /** The format version of its data directories, if that is not 1. Builds that know only earlier ones refuse to start. */
+  readonly dataFormat?: number;
   /** The admin command that reports a successful `Effects.probeDisk`. A host that can probe sets the option `probesDisk`. */
   readonly healthyDiskCommand?: A;
   /** The membership commands, or undefined if membership is static. */
@@ -233,6 +240,18 @@ export function restoreOptions(
   );
   const off = newer.map((name) => [name, options[name]?.default === true ? false : 0] as const);
   return { ...Object.fromEntries(off), ...recorded };
+}
+
+export function getFaultModel(
+  { survives }: Pick<Protocol, 'survives'>,
+  { durable = true }: Config['options'] = {},
+): FaultModel {
+  return durable ? survives : { ...survives, data: 'memory' };
+}
+
+/** Returns the options with which a protocol keeps its data as in its paper, which for Hermes and CRAQ is in memory. */
+export function selectPaperStorage({ options }: Pick<Protocol, 'options'>): Config['options'] {
+  return 'durable' in options ? { durable: false } : {};
 }
 
 /** Returns the named mode, or the default if no name is given. Returns undefined for an unknown name. */

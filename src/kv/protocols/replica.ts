@@ -1,9 +1,11 @@
 /**
  * Composes a data path and a membership service into a view-based replica. Each input is routed to the part that
- * handles it. Views and leases flow from the membership service to the data path, and hints flow back.
+ * handles it. Views and leases flow from the membership service to the data path, and hints flow back. Both parts append
+ * to one log, so this module writes its checkpoints.
  */
 import { Reader, Writer } from '../../base/bytes.ts';
 import type { Command, NodeRef } from '../../base/operation.ts';
+import { DataLog, type DataRecord } from './data-log.ts';
 import type { DataPath, ViewPosition } from './in-view.ts';
 import type {
   InvariantTriggers,
@@ -13,6 +15,7 @@ import type {
   Input,
   Invariant,
   Machine,
+  MachineBoot,
   TimerId,
 } from './machine.ts';
 import {
@@ -26,6 +29,7 @@ import {
   includesRef,
   isMember,
 } from './membership.ts';
+import { type DataStorage, recover, resetLog, writeCheckpoint } from './recovery.ts';
 import type { MachineStatus } from './status.ts';
 
 type Tagged = { readonly kind: string };
@@ -84,34 +88,70 @@ export interface DataPathDefinition<C extends DataPath, M extends Tagged, G> {
     /** Returns true after the step in which the node has drained. */
     checkDrained(core: C): boolean;
   };
+  readonly storage: DataStorage<C>;
   status(core: C): Pick<MachineStatus, 'role' | 'keys' | 'counters'> & Partial<MachineStatus>;
   save(core: C, w: Writer): void;
-  load(r: Reader, config: Config): C;
+  load(r: Reader, config: Config, log: DataLog): C;
   readonly ghost: Ghost<G>;
   readonly invariants: Readonly<Record<string, Invariant<{ readonly core: C }, Tagged, G>>>;
   readonly concerns?: InvariantTriggers;
 }
 
+/** `isDurableByDefault` is the default of the option `durable`. */
 export function composeReplica<C extends DataPath, M extends Tagged, G, S, MM extends Tagged, R, A>(
   data: DataPathDefinition<C, M, G>,
   membership: Membership<S, MM, R, A>,
-): Machine<Replica<C, S>, M | MM, R, A, G> {
+  isDurableByDefault: boolean,
+): Machine<Replica<C, S>, M | MM, R | DataRecord, A, G> {
+  const { storage } = data;
+  const isDurable = ({ options }: Config): boolean =>
+    Boolean(options['durable'] ?? isDurableByDefault);
+
+  function onDurable({ core, membership: state }: Replica<C, S>, lsn: number): void {
+    const { log } = core;
+    log.onDurable(lsn);
+    storage.onDurable(core);
+    if (log.copyLsn > 0 && log.copyLsn <= lsn) {
+      log.copyLsn = 0;
+      membership.caughtUp(state, core.nowUs, core.out);
+    }
+    if (log.isCheckpointDue(storage.countBytes(core), core.config))
+      writeCheckpoint(storage, core, membership.listRecords(state));
+  }
+
+  function endStep(core: C, state: S): void {
+    if (core.log.isObsolete) resetLog(storage, core, membership.listRecords(state));
+    else core.log.commit(core.out);
+  }
+
   function join(core: C, state: S, config: Config): Replica<C, S> {
     Object.assign(core, { hints: createHints(membership, state, core) });
     const ignoresIncarnations = config.bugs.has('no-incarnation');
     return { core, membership: state, port: createPort(core, data), ignoresIncarnations };
   }
 
+  function init(
+    config: Config,
+    original: MachineBoot<Replica<C, S>, Iterable<R | DataRecord>>,
+    nowUs: number,
+    out: Effects<M | MM, R | DataRecord>,
+  ): Replica<C, S> {
+    const incarnation = config.bugs.has('no-incarnation') ? 1 : original.incarnation;
+    const core = data.create(config, incarnation);
+    const records = recover<C, R>(storage, core, original.records, isDurable(config));
+    enter(core, nowUs, out);
+    if (isDurable(config)) core.log.open(incarnation, out);
+    data.begin?.(core, original.former?.core);
+    const boot = { incarnation, records };
+    const state = membership.init(config, boot, nowUs, out, createPort(core, data));
+    data.settle(core);
+    endStep(core, state);
+    return join(core, state, config);
+  }
+
   return {
-    init(config, original, nowUs, out) {
-      const boot = config.bugs.has('no-incarnation') ? { ...original, incarnation: 1 } : original;
-      const core = data.create(config, boot.incarnation);
-      enter(core, nowUs, out);
-      data.begin?.(core, original.former?.core);
-      const state = membership.init(config, boot, nowUs, out, createPort(core, data));
-      data.settle(core);
-      return join(core, state, config);
-    },
+    init,
+    initFromStream: init,
 
     step(s, original, nowUs, out) {
       const { core } = s;
@@ -128,15 +168,21 @@ export function composeReplica<C extends DataPath, M extends Tagged, G, S, MM ex
       else if (kind === 'timer' && !input.timer.startsWith(MEMBERSHIP_TIMER))
         data.timer(core, input.timer);
       else if (kind === 'gone') data.gone(core, input.id);
-      else membership.step(s.membership, input as Input<MM, A>, nowUs, out, s.port);
+      else {
+        if (kind === 'durable' && core.log.isEnabled) onDurable(s, input.lsn);
+        membership.step(s.membership, input as Input<MM, A>, nowUs, out, s.port);
+      }
       data.settle(core, input);
-      if (data.sweeps?.checkDrained(core) !== true) return;
-      membership.drained?.(s.membership, nowUs, out, s.port);
-      data.settle(core);
+      if (data.sweeps?.checkDrained(core) === true) {
+        membership.drained?.(s.membership, nowUs, out, s.port);
+        data.settle(core);
+      }
+      endStep(core, s.membership);
     },
 
     save({ core, membership: state }) {
       const w = new Writer();
+      if (core.log.isEnabled) core.log.save(w);
       data.save(core, w);
       membership.save(state, w);
       return Uint8Array.from(w.view());
@@ -144,7 +190,9 @@ export function composeReplica<C extends DataPath, M extends Tagged, G, S, MM ex
 
     load(bytes, config) {
       const r = new Reader(bytes);
-      const core = data.load(r, config);
+      const log = new DataLog();
+      if (isDurable(config)) log.load(r);
+      const core = data.load(r, config, log);
       return join(core, membership.load(r, config), config);
     },
 
@@ -191,17 +239,27 @@ function createHints<S, M, R, A>(
   const out = (): Effects<M, R> => core.out as unknown as Effects<M, R>;
   return {
     behind: (epoch, from) => membership.behind(state, epoch, from, core.nowUs, out()),
-    caughtUp: () => membership.caughtUp(state, core.nowUs, out()),
+    caughtUp() {
+      // P-4: a shadow is promoted only when its copy is durable.
+      if (!core.config.bugs.has('promote-before-sync'))
+        core.log.copyLsn = core.log.commit(core.out);
+      if (core.log.copyLsn === 0) membership.caughtUp(state, core.nowUs, out());
+    },
   };
 }
 
 /** Creates the port through which the membership service notifies the data path. */
 function createPort<C extends DataPath>(
   core: C,
-  data: Pick<DataPathDefinition<C, never, never>, 'getPosition' | 'install' | 'stop' | 'sweeps'>,
+  data: Pick<
+    DataPathDefinition<C, never, never>,
+    'getPosition' | 'install' | 'stop' | 'sweeps' | 'storage'
+  >,
 ): ViewPort {
   const { sweeps } = data;
+  const { log } = core;
   return {
+    ...(log.isEnabled && { log }),
     ...(sweeps?.isEnabled(core) === true && {
       sweeps: { isDue: (ageUs) => sweeps.isDue(core, ageUs), hold: () => sweeps.hold(core) },
     }),
@@ -211,10 +269,20 @@ function createPort<C extends DataPath>(
       const isInView = isMember(view, self);
       if (previousPosition === undefined ? !isInView : view.epoch <= previousPosition.view.epoch)
         return;
-      const promoted = previousPosition?.full === false && includesRef(view.full, self);
-      out.event({ type: isInView ? 'install' : 'leave', detail: { self, view, promoted } });
+      const isFull = includesRef(view.full, self);
+      const promoted = previousPosition?.full === false && isFull;
+      const inherits = log.isEnabled && isFull && log.offers.length > 0;
+      const detail = { self, view, promoted, ...(inherits && { inherits }) };
+      out.event({ type: isInView ? 'install' : 'leave', detail });
+      // P-9: a copy must not be merged with the data of an earlier incarnation (F7).
+      if (log.offers.length > 0 && !inherits) {
+        data.storage.discard(core);
+        log.isObsolete = true;
+      }
+      log.offers = [];
       if (isInView) return data.install(core, view);
       data.stop(core);
+      log.isObsolete = log.isEnabled;
       // A removed incarnation can never rejoin, so the node starts a new one.
       out.reborn();
     },
@@ -253,6 +321,7 @@ function buildStatus<C extends DataPath>(
     leaseLeftUs: leaseUntilUs === Infinity ? null : Math.max(0, leaseUntilUs - nowUs),
     ...standing,
     ...dataStatus,
+    facts: { ...dataStatus.facts, storage: core.log.isEnabled ? 'disk' : 'memory' },
     counters: { ...dataStatus.counters, ...standing.counters },
   };
 }

@@ -27,6 +27,7 @@ export const scriptedMembership: Membership<undefined, never, never, ScriptedCom
   },
   behind() {},
   caughtUp() {},
+  listRecords: () => [],
   standing: () => ({ left: false }),
   save() {},
   load: () => undefined,

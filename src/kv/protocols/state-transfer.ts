@@ -1,6 +1,7 @@
 /** State transfer: a joining node copies all keys from a member in chunks while updates continue. */
 import type { Bytes, Key, NodeId } from '../../base/operation.ts';
 import { ITEM_OVERHEAD_BYTES, getBatchBytes } from './batching.ts';
+import type { DataLog } from './data-log.ts';
 import { type Config, type Effects, sendOnce } from './machine.ts';
 import { type ListedTable, type Listing, extendListing, keysAfter, newListing } from './listing.ts';
 
@@ -77,12 +78,13 @@ function countBytes({ value, updates = [] }: Item): number {
  * but are no copies, because each one prompts the request that sorts more keys.
  */
 export function sendChunk<M extends TransferChunk<unknown> & { readonly epoch: number }>(
-  out: Effects<M, never>,
+  { out, log }: { readonly out: Effects<M, never>; readonly log: DataLog },
   to: NodeId,
   chunk: M,
 ): void {
-  if (chunk.next === chunk.cursor && !chunk.done) out.send(to, chunk, 0);
-  else sendOnce(out, to, chunk, `CHUNK ${chunk.epoch} ${JSON.stringify(chunk.cursor)}`);
+  const after = log.commit(out);
+  if (chunk.next === chunk.cursor && !chunk.done) out.send(to, chunk, after);
+  else sendOnce(out, to, chunk, `CHUNK ${chunk.epoch} ${JSON.stringify(chunk.cursor)}`, after);
 }
 
 /** Advances the transfer past a chunk that has been applied. */

@@ -33,6 +33,7 @@ import { Channel, newSendBuffer } from './channel.ts';
 export interface Submitter extends CommandSink {
   readonly counters: { commandsAnswered: number };
   readonly memoryLimit: { readonly isExceeded: boolean };
+  readonly diskLimit: { readonly isExceeded: boolean };
   /** Abandons a request whose client has disconnected. */
   drop(request: ClientRequest): void;
   /** Reports whether a closed connection may keep its waiting requests. The limit of connections no longer counts it. */
@@ -60,6 +61,8 @@ const MAX_EARLY_BYTES = 16 * 1024;
 const MAX_READ_AHEAD_BYTES = 1024 * 1024;
 const HELD_BUFFER_BYTES = 4096;
 const OUT_OF_MEMORY = "OOM command not allowed when used memory > 'maxmemory'.";
+const OUT_OF_DISK =
+  'OOM command not allowed when the disk has no room for a checkpoint: free up space or delete keys.';
 
 export class ClientConnection implements ReplyListener {
   readonly session: ClientSession;
@@ -263,8 +266,15 @@ export class ClientConnection implements ReplyListener {
     if (!this.#sequencer.advance()) this.#node.stalled(this);
   }
 
+  /** Returns the error for a command that may add data, if the replica is full. */
+  #describeLimit(): string | undefined {
+    const { memoryLimit, diskLimit } = this.#node;
+    if (memoryLimit.isExceeded) return OUT_OF_MEMORY;
+    return diskLimit.isExceeded ? OUT_OF_DISK : undefined;
+  }
+
   #readFast(): boolean {
-    if (this.session.inRejectedTransaction || this.#node.memoryLimit.isExceeded) return false;
+    if (this.session.inRejectedTransaction || this.#describeLimit() !== undefined) return false;
     const request = ReusableRequest.take();
     if (!this.#parser.nextFast(request)) {
       request.release();
@@ -296,8 +306,9 @@ export class ClientConnection implements ReplyListener {
       !(request.kind === 'host' && mayEndTransaction(request.name))
     )
       return this.#reject(IN_REJECTED_TRANSACTION);
-    if (this.#node.memoryLimit.isExceeded && request.kind !== 'error' && mayAddData(args))
-      return this.#reject(OUT_OF_MEMORY);
+    const limit = this.#describeLimit();
+    if (limit !== undefined && request.kind !== 'error' && mayAddData(args))
+      return this.#reject(limit);
     const { version } = this.session;
     switch (request.kind) {
       case 'one':

@@ -41,12 +41,14 @@ export interface ClientServerOptions extends Pipelining {
   /** See `Protocol.isKeyIdle`. */
   readonly isKeyIdle?: (key: KeyLike) => boolean;
   readonly memoryLimit?: Submitter['memoryLimit'];
+  readonly diskLimit?: Submitter['diskLimit'];
 }
 
 export class ClientServer implements Submitter {
   readonly handleHostCommand: HostCommandHandler;
   readonly pipelining: Pipelining;
   readonly memoryLimit: Submitter['memoryLimit'];
+  readonly diskLimit: Submitter['diskLimit'];
   readonly #options: ClientServerOptions;
   readonly #servers: Server[] = [];
   readonly #connections = new Set<ClientConnection>();
@@ -67,6 +69,7 @@ export class ClientServer implements Submitter {
     this.handleHostCommand = options.handleHostCommand;
     this.pipelining = options;
     this.memoryLimit = options.memoryLimit ?? { isExceeded: false };
+    this.diskLimit = options.diskLimit ?? { isExceeded: false };
   }
 
   /** Starts listening for clients on a TCP port. Throws a `UserError` if the port is in use. */

@@ -56,7 +56,7 @@ class Incarnation {
       openFile: this.disk.open,
     });
     this.storage = storage;
-    this.records = records.map(String);
+    this.records = Array.from(records, String);
     this.durable = storage.durableLsn;
     return this;
   }
@@ -207,7 +207,10 @@ async function runIncarnation(
     if (step === breaks) incarnation.disk.begin(rng.pick(FAULTS));
     if (rng.chance(1, 5)) {
       records = records.slice(rng.below(records.length + 1));
-      at.set(incarnation.storage.checkpoint(records.map((record) => Buffer.from(record))), records);
+      at.set(
+        incarnation.storage.checkpoint(Array.from(records, (record) => Buffer.from(record))),
+        records,
+      );
     }
     for (let i = rng.below(4); i > 0; i--) {
       const record = `${name} ${step} ${'x'.repeat(rng.below(300))}${i}`;

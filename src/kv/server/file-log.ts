@@ -4,21 +4,23 @@
  * the old file, and are copied to the new one before it is renamed.
  */
 import { fdatasync, fsync } from 'node:fs';
-import { type FileHandle, open, readFile, rename, rm } from 'node:fs/promises';
+import { type FileHandle, open, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { makeDirectory } from '../../history/make-directory.ts';
 import {
+  encodeFrames,
   encodeGroup,
   encodeSlices,
   type LargeGroup,
   type LogContent,
-  readLog,
+  type SlicedGroup,
 } from './log-file.ts';
 import { Pacer } from './pacer.ts';
 import { CorruptFileError } from './replacement.ts';
-import type { LogGroup, LogRecords, ReplicaLog } from './replica-log.ts';
+import type { LogGroup, StreamedLog } from './replica-log.ts';
+import { scanLog } from './scan-log.ts';
 
 /** Files are synced by descriptor, because the file handles of Yarn Plug'n'Play have no `sync` method. */
 const sync = promisify(fsync);
@@ -31,11 +33,13 @@ export interface LogFile {
   close(): Promise<void>;
 }
 
+type Replacement = LogGroup | LargeGroup | SlicedGroup;
+
 export type OpenFile = (path: string, truncate: boolean) => Promise<LogFile>;
 
 /** The name of the log file in the data directory. */
 export const LOG = 'log';
-const NEW_LOG = `${LOG}.new`;
+export const NEW_LOG = `${LOG}.new`;
 /** A large group is synced at this interval, because a sync of the old file may have to wait for its unsynced pages. */
 const SYNC_BYTES = 4 * 1024 * 1024;
 /** A compaction runs at full speed if nothing has been appended for this time. */
@@ -43,7 +47,7 @@ const IDLE_MS = 100;
 /** Appends wait while they are this far ahead of a compaction, so that its backlog cannot outgrow the snapshot. */
 const MAX_LAG_BYTES = 4 * 1024 * 1024;
 
-export class FileLog implements ReplicaLog {
+export class FileLog implements StreamedLog {
   readonly #dir: string;
   readonly #openFile: OpenFile;
   readonly #syncsAtRecovery: boolean;
@@ -68,11 +72,11 @@ export class FileLog implements ReplicaLog {
    * Reads the log, truncates an incomplete last group and syncs the rest. For any other corruption, it changes no file and
    * throws a `CorruptFileError` with the offset.
    */
-  async read(): Promise<LogRecords> {
+  async read(): ReturnType<StreamedLog['read']> {
     const path = join(this.#dir, LOG);
-    const { content, bytes } = await readLogFile(this.#dir);
+    const { content, bytes } = await checkLogFile(this.#dir);
     await rm(join(this.#dir, NEW_LOG), { force: true });
-    const { records, last, validBytes } = content;
+    const { last, validBytes } = content;
     this.#file ??= await this.#openFile(path, false);
     const cutBytes = bytes - validBytes;
     if (cutBytes > 0) await changeFile(path, 'r+', (file) => file.truncate(validBytes));
@@ -80,6 +84,11 @@ export class FileLog implements ReplicaLog {
     else if (this.#syncsAtRecovery) await changeFile(path, 'r+');
     await syncDirectory(this.#dir);
     this.#end = validBytes;
+    const records = {
+      *[Symbol.iterator](): Generator<Uint8Array, void> {
+        for (const window of scanLog(path)) yield* window.records;
+      },
+    };
     return { records, last, cutBytes };
   }
 
@@ -98,7 +107,7 @@ export class FileLog implements ReplicaLog {
   }
 
   /** A large group may be written while others are appended, which then follow it. No other call may overlap it. */
-  async replace(group: LogGroup | LargeGroup): Promise<void> {
+  async replace(group: Replacement): Promise<void> {
     const backlog: Buffer[] = (this.#backlog = []);
     const oldFile = this.#file;
     const file = await this.#openFile(join(this.#dir, NEW_LOG), true);
@@ -109,12 +118,16 @@ export class FileLog implements ReplicaLog {
     }
   }
 
-  async #switchTo(file: LogFile, group: LogGroup | LargeGroup, backlog: Buffer[]): Promise<void> {
+  async #switchTo(file: LogFile, group: Replacement, backlog: Buffer[]): Promise<void> {
     this.#lagBytes = 0;
     let end = await writeGroup(file, group, (sliceBytes) => {
       this.#lagBytes = (this.#lagBytes ?? 0) - sliceBytes;
       return this.#lagBytes < 0 && performance.now() - this.#appendedMs < IDLE_MS;
     }).finally(() => (this.#lagBytes = undefined));
+    if ('confirm' in group && !(await group.confirm())) {
+      this.#backlog = undefined;
+      return rm(join(this.#dir, NEW_LOG));
+    }
     const copyBacklog = async (): Promise<void> => {
       if (backlog.length === 0) return;
       const bytes = Buffer.concat(backlog.splice(0));
@@ -147,10 +160,10 @@ export class FileLog implements ReplicaLog {
 /** Writes and syncs the first group of a file, and returns its size. */
 async function writeGroup(
   file: LogFile,
-  group: LogGroup | LargeGroup,
+  group: Replacement,
   shouldPause: (sliceBytes: number) => boolean,
 ): Promise<number> {
-  if (!('first' in group)) {
+  if (!('first' in group || 'slices' in group)) {
     const bytes = encodeGroup(group.records, group.last);
     await file.write(bytes, 0);
     await file.sync();
@@ -160,7 +173,7 @@ async function writeGroup(
   let syncedSize = 0;
   const pacer = new Pacer();
   let startMs = performance.now();
-  for (const [bytes, at] of encodeSlices(group)) {
+  for (const [bytes, at] of 'slices' in group ? encodeFrames(group) : encodeSlices(group)) {
     await file.write(bytes, at);
     size += bytes.length;
     if (size - syncedSize >= SYNC_BYTES) {
@@ -176,22 +189,23 @@ async function writeGroup(
 }
 
 /** Creates a missing log with an empty group, so that the first group of a file is never an appended one. */
-async function readLogFile(dir: string): Promise<{ content: LogContent; bytes: number }> {
+async function checkLogFile(dir: string): Promise<{ content: LogContent; bytes: number }> {
   const path = join(dir, LOG);
-  let bytes: Buffer = await readFile(path).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return Buffer.alloc(0);
+  const { size } = await stat(path).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ENOENT') return { size: 0 };
     throw error;
   });
-  if (bytes.length === 0) {
-    bytes = encodeGroup([], 0);
-    await replaceFile(dir, LOG, bytes);
+  if (size === 0) {
+    await replaceFile(dir, LOG, encodeGroup([], 0));
+    return checkLogFile(dir);
   }
-  const content = readLog(bytes);
+  let content!: LogContent;
+  for (const window of scanLog(path)) content = window;
   if (content.damage !== undefined)
     throw new CorruptFileError(
       `${path} is corrupt at offset ${content.damage.offset}: ${content.damage.what}`,
     );
-  return { content, bytes: bytes.length };
+  return { content, bytes: size };
 }
 
 /** Replaces a file atomically: write, fsync, rename, and fsync the directory. */

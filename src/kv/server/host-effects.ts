@@ -7,6 +7,7 @@ import type { Effects, MessageCopy, ProtocolEvent, TimerOwner } from '../protoco
 import type { Protocol } from '../protocols/protocol.ts';
 import { failure } from '../protocols/results.ts';
 import { DeferredEffects } from './deferred-effects.ts';
+import { SLICE_BYTES } from './log-file.ts';
 import type { Log } from './log.ts';
 import type { MachineCodec } from './machine-codec.ts';
 import type { PeerLinks } from './peer-links.ts';
@@ -83,9 +84,14 @@ export class HostEffects implements Effects<unknown, unknown> {
     else this.#links.send(to, frame.dataView, frame.length);
   }
 
-  sendBorrowed(to: readonly NodeId[], message: unknown): void {
-    this.#codec.appendFrame(this.#links.nextFrame(to), message);
-    if (!this.quiet) for (const id of to) this.#recordSend(id, message, 0);
+  sendBorrowed(to: readonly NodeId[], message: unknown, after: number): void {
+    if (after === 0 || after <= this.storage.durableLsn)
+      this.#codec.appendFrame(this.#links.nextFrame(to), message);
+    else if (to.length > 0) {
+      const frame = this.#codec.copyFrame(message);
+      for (const id of to) this.#deferred.deferFrame(id, after, frame);
+    }
+    if (!this.quiet) for (const id of to) this.#recordSend(id, message, after);
   }
 
   #recordSend(to: NodeId, message: unknown, position: number | undefined): void {
@@ -122,6 +128,17 @@ export class HostEffects implements Effects<unknown, unknown> {
     const rest = records.slice(1).map((record) => copyBytes(this.#codec.record(record)));
     if (first instanceof Uint8Array) return this.storage.checkpoint([first, ...rest]);
     return this.storage.checkpoint(rest, first, isRedundant);
+  }
+
+  /** A trace records all bytes of a checkpoint in the step that requests it. */
+  compact(readSlice: (maxBytes: number) => unknown, records: readonly unknown[]): boolean {
+    if (this.trace !== undefined) return false;
+    const encodeSlice = (): Uint8Array | undefined => {
+      const slice = readSlice(SLICE_BYTES);
+      return slice === undefined ? undefined : this.#codec.record(slice);
+    };
+    const copies = records.map((record) => copyBytes(this.#codec.record(record)));
+    return this.storage.compact(encodeSlice, copies);
   }
 
   probeDisk(): void {

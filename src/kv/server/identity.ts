@@ -46,10 +46,12 @@ export interface Owner {
   readonly cluster: string;
   /** The name of the protocol that wrote the directory's log. */
   readonly protocol: string;
+  /** See `Protocol.dataFormat`. */
+  readonly format?: number | undefined;
 }
 
-/** The format version of the data directory. It is incremented when older versions could no longer read the files. */
-const FORMAT = 1;
+/** The latest format version of a data directory. In format 2, the log of Hermes and CRAQ also holds the data. */
+const FORMAT = 2;
 /** The protocol and format that are assumed for data directories from early versions, which did not record them. */
 const LEGACY_DEFAULTS = { protocol: 'hermes', format: 1 };
 
@@ -89,7 +91,7 @@ export async function storeIncarnation(
   owner: Owner,
   incarnation: number,
 ): Promise<number> {
-  const text = `${incarnation} ${nodeName(owner.id)} ${owner.cluster} ${owner.protocol}/${FORMAT}\n`;
+  const text = `${incarnation} ${nodeName(owner.id)} ${owner.cluster} ${owner.protocol}/${owner.format ?? 1}\n`;
   await replaceFile(dir, FILE, text);
   return incarnation;
 }

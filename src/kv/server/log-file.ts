@@ -7,24 +7,25 @@
  * header`, followed by the length-prefixed records.
  */
 import { crc32 } from 'node:zlib';
-import { Reader, Writer } from '../../base/bytes.ts';
+import { MAX_UINT_BYTES, Reader, Writer } from '../../base/bytes.ts';
 import type { LazyBytes } from '../codec/lazy-bytes.ts';
 import type { LogGroup } from './replica-log.ts';
 
 const MAGIC = 0x31_67_6c_48;
 const GROUP_HEADER_BYTES = 28;
 /** The smallest unit that a disk writes atomically. */
-const SECTOR_BYTES = 512;
+export const SECTOR_BYTES = 512;
 const CRC32_POLYNOMIAL = 0xed_b8_83_20;
 /** Encoding a slice takes less than a millisecond, for which requests must wait. */
-const SLICE_BYTES = 128 * 1024;
+export const SLICE_BYTES = 128 * 1024;
 
 /** Encodes records as one frame. `last` is the log position of the last record. */
 export function encodeGroup(records: readonly Uint8Array[], last: number): Buffer {
-  const w = new Writer(4096);
+  const addRecord = (sum: number, { length }: Uint8Array): number => sum + MAX_UINT_BYTES + length;
+  const w = new Writer(records.reduce(addRecord, GROUP_HEADER_BYTES));
   w.reserve(GROUP_HEADER_BYTES);
   for (const record of records) w.bytes(record);
-  const bytes = Buffer.from(w.view());
+  const bytes = Buffer.from(w.buffer.buffer, w.buffer.byteOffset, w.length);
   const payload = bytes.subarray(GROUP_HEADER_BYTES);
   writeHeader(bytes, { bytes: payload.length, crc: crc32(payload), count: records.length, last });
   return bytes;
@@ -39,6 +40,28 @@ export interface LargeRecord {
 /** A group whose first record is too large to encode at once. */
 export interface LargeGroup extends LogGroup {
   readonly first: LargeRecord;
+}
+
+/** A fuzzy checkpoint. Each slice is one record, and `records` follow them. */
+export interface SlicedGroup extends LogGroup {
+  readonly slices: Iterable<Uint8Array>;
+  /** Is called after the last slice, and resolves to whether the checkpoint may replace the log. */
+  readonly confirm: () => Promise<boolean>;
+}
+
+/** Encodes each slice as a frame without a position, so that neither writing nor reading a checkpoint needs a copy of the data. */
+export function* encodeFrames({
+  slices,
+  records,
+  last,
+}: SlicedGroup): Generator<[Buffer, number], void> {
+  let at = 0;
+  for (const slice of slices) {
+    const frame = encodeGroup([slice], 0);
+    yield [frame, at];
+    at += frame.length;
+  }
+  yield [encodeGroup(records, last), at];
 }
 
 /** Encodes a frame in slices, each with its offset. The header comes last, because it holds their checksum. */
@@ -92,11 +115,29 @@ export interface LogContent {
   readonly damage?: { readonly offset: number; readonly what: string };
 }
 
-/** Parses a whole log. It accepts arbitrary bytes and reports how many of them are valid. */
-export function readLog(bytes: Buffer): LogContent {
+/** Describes a part of a log file that begins at a multiple of `SECTOR_BYTES`. */
+export interface LogWindow {
+  /** The offset of its first frame. */
+  readonly offset: number;
+  /** The position of the last record before that frame. */
+  readonly last: number;
+  readonly followsRecords: boolean;
+  readonly isFirst: boolean;
+  readonly isFinal: boolean;
+}
+
+const WHOLE_LOG: LogWindow = {
+  offset: 0,
+  last: 0,
+  followsRecords: false,
+  isFirst: true,
+  isFinal: true,
+};
+
+/** Parses a log. It accepts arbitrary bytes and reports how many of them are valid. The records are views of them. */
+export function readLog(bytes: Buffer, window = WHOLE_LOG): LogContent {
   const records: Buffer[] = [];
-  let last = 0;
-  let offset = 0;
+  let { last, offset } = window;
   const corruptLog = (description: string): LogContent => ({
     records,
     last,
@@ -123,15 +164,19 @@ export function readLog(bytes: Buffer): LogContent {
       break;
     }
     const group = readRecords(bytes, start, end, header.count);
-    // An empty group does not advance the position. It starts a new log, or triggers an injected disk fault.
-    const isInOrder = header.last > last || (header.last === last && header.count === 0);
+    // Neither a slice nor an empty group advances the position. The latter starts a new log, or triggers an injected disk fault.
+    const isInOrder =
+      header.last > last || (header.last === last && (header.count === 0 || last === 0));
     if (group === undefined || !isInOrder)
       return corruptLog('a group is inconsistent with its header');
-    records.push(...group);
+    for (const record of group) records.push(record);
     last = header.last;
     offset = end;
   }
-  if (offset === 0 && bytes.length > 0) return corruptLog('the first group is incomplete');
+  const lacksFirst = window.isFirst && offset === 0 && bytes.length > 0;
+  const endsWithSlice = last === 0 && (records.length > 0 || window.followsRecords);
+  if (window.isFinal && (lacksFirst || endsWithSlice))
+    return corruptLog('the first group is incomplete');
   return { records, last, validBytes: offset };
 }
 
@@ -193,6 +238,6 @@ function readRecords(
 ): Buffer[] | undefined {
   const r = new Reader(bytes, start, end);
   const records: Buffer[] = [];
-  while (records.length < count && !r.failed) records.push(Buffer.from(r.bytes()));
+  while (records.length < count && !r.failed) records.push(r.bytes() as Buffer);
   return r.done() ? records : undefined;
 }

@@ -101,15 +101,20 @@ export class MachineLoop {
   }
 
   /** Starts an incarnation from the records of the log, which are given both as stored and decoded. */
-  boot(incarnation: number, stored: readonly Uint8Array[], records: readonly unknown[]): void {
+  boot(incarnation: number, stored: Iterable<Uint8Array>, records: Iterable<unknown>): void {
     const { config, clock, effects } = this.#options;
     const former = this.state;
     effects.begin(clock.nowUs());
     this.#incarnation = incarnation;
     this.phase = 'running';
-    this.#beginTrace({ records: stored, reborn: former !== undefined });
+    if (effects.trace !== undefined)
+      this.#beginTrace({ records: [...stored], reborn: former !== undefined });
     const boot = { incarnation, records, former };
-    this.state = this.#protocol.machine.init(config, boot, effects.nowUs, effects);
+    const { machine } = this.#protocol;
+    this.state =
+      machine.initFromStream === undefined
+        ? machine.init(config, { ...boot, records: [...records] }, effects.nowUs, effects)
+        : machine.initFromStream(config, boot, effects.nowUs, effects);
     effects.trace?.machine.end(this.state);
     this.wake();
   }

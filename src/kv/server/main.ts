@@ -77,7 +77,8 @@ async function serve(
   fatalError.promise.catch(() => undefined); // A failure during startup is thrown by `start` itself.
   const onUncaughtException = (error: unknown): void => exitOnInternalError(log, error);
   process.on('uncaughtException', onUncaughtException);
-  const owner = { id, cluster: options.cluster, protocol: options.protocol.name };
+  const { name: protocol, dataFormat: format } = options.protocol;
+  const owner = { id, cluster: options.cluster, protocol, format };
   const incarnation = await nextIncarnation(dataDir, owner, options.bootstrap, Date.now());
   const host = await ReplicaHost.start({
     ...options,
@@ -99,6 +100,8 @@ async function serve(
     replicas: options.peerListen && { ...options.peerListen, port: host.peerPort },
     state: host.status().state,
   });
+  if (host.status().facts?.['storage'] === 'memory')
+    log.warn('durable=false: the data is only in memory, and is lost if all replicas stop');
   const stopReason = await Promise.race([stopRequested, fatalError.promise]).catch(
     (error: unknown) => {
       if (error instanceof UserError) {

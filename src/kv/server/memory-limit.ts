@@ -7,8 +7,8 @@ import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import type { FaultModel } from '../protocols/protocol.ts';
 
-/** The default limit as a share of the available memory. Writing a snapshot to disk takes several copies of the data. */
-const DEFAULT_SHARE = { memory: 0.6, disk: 0.125 } as const;
+/** The default limit as a share of the available memory. A snapshot takes several copies of the data, and a fuzzy checkpoint none. */
+const DEFAULT_SHARE = { withoutSnapshots: 0.6, withSnapshots: 0.125 } as const;
 /** An empty replica already uses up to 30 MB. */
 const MIN_DEFAULT_BYTES = 40 * 1024 * 1024;
 /** Fragmentation is not counted as used, so the process and its heap are also kept below this share of their maximum. */
@@ -23,8 +23,10 @@ function getAvailableBytes(): number {
   return Math.min(totalmem(), process.constrainedMemory() || Infinity);
 }
 
-export function defaultMaxMemory({ data }: FaultModel): number {
-  return Math.max(MIN_DEFAULT_BYTES, Math.floor(getAvailableBytes() * DEFAULT_SHARE[data]));
+export function defaultMaxMemory({ data, rejoinsEmpty }: FaultModel): number {
+  const share =
+    DEFAULT_SHARE[data === 'memory' || rejoinsEmpty ? 'withoutSnapshots' : 'withSnapshots'];
+  return Math.max(MIN_DEFAULT_BYTES, Math.floor(getAvailableBytes() * share));
 }
 
 export class MemoryLimit {

@@ -24,6 +24,7 @@ import { drawCursorBase } from './client-scan.ts';
 import { ClientServer } from './client-server.ts';
 import type { ClientSession } from './client-session.ts';
 import type { ClusterRecord } from './cluster-file.ts';
+import { DiskLimit } from './disk-limit.ts';
 import { DiskProbe } from './disk-probe.ts';
 import { FaultPoints } from './fault-points.ts';
 import { FIRST_INCARNATION, type Owner, storeIncarnation, undoFirstBoot } from './identity.ts';
@@ -70,6 +71,7 @@ export class ReplicaHost implements Replica {
   readonly #effects: HostEffects;
   readonly #loop: MachineLoop;
   readonly #memory: MemoryLimit;
+  readonly #disk: DiskLimit;
   /** The time at which this incarnation was last seen to hold the data, or undefined if it has never served. */
   #hadDataMs: number | undefined;
   #peerWait: NodeJS.Timeout | undefined;
@@ -108,8 +110,12 @@ export class ReplicaHost implements Replica {
       options.maxMemoryBytes ?? 0,
       () => protocol.countReusableBytes?.(this.#loop.state) ?? 0,
     );
+    this.#disk = new DiskLimit(options.dataDir, () =>
+      protocol.countCheckpointBytes?.(this.#loop.state),
+    );
     this.#clients = new ClientServer({
       memoryLimit: this.#memory,
+      diskLimit: this.#disk,
       onRequest: (request) => this.#gate.submit(request),
       onGone: (id) => this.#gate.submit({ kind: 'gone', id }),
       handleHostCommand: (session, name, args) => handleHostCommand(this, session, name, args),
@@ -171,6 +177,7 @@ export class ReplicaHost implements Replica {
     this.#faults?.close();
     this.#process.close();
     this.#memory.stop();
+    this.#disk.stop();
     this.#endTrace();
     await Promise.all([this.#links.close(), this.#clients.close(), this.#admission.close()]);
     // The storage is absent if the log could not be opened.
@@ -310,6 +317,7 @@ export class ReplicaHost implements Replica {
         this.#diskError = error;
         this.#options.onFatal(error);
       },
+      isDiskExhausted: () => this.#disk.isExhausted,
       ...(this.#faults && { openFile: this.#faults.disk.open }),
       syncsAtRecovery: !this.#options.bugs.has('unsynced-log'),
       log: this.#options.records,
@@ -317,10 +325,12 @@ export class ReplicaHost implements Replica {
     this.#storage = this.#effects.storage = storage;
     if (cutBytes > 0) this.#log.warn('truncated a torn log tail', { bytes: cutBytes });
     if (this.#options.tracePath !== undefined) this.#openTrace(this.#options.tracePath);
+    const isEmpty = storage.lastLsn === 0;
     this.#boot(records);
     const evidence = this.#protocol.recallMembers?.(this.#loop.state) ?? {};
-    this.#admission.check(records.length === 0 ? undefined : evidence);
+    this.#admission.check(isEmpty ? undefined : evidence);
     this.#memory.start();
+    await this.#disk.start();
     // Links are opened last so that no message is sent before everything else has started.
     if (listen !== undefined) await this.#clients.listen(listen);
     if (socket !== undefined) await this.#clients.listenOnSocket(socket, listener);
@@ -348,10 +358,9 @@ export class ReplicaHost implements Replica {
     await storeIncarnation(this.#options.dataDir, this.#owner, FIRST_INCARNATION);
   }
 
-  #boot(stored: readonly Uint8Array[]): void {
-    const records = stored.map((bytes) => this.#decodeRecord(bytes));
+  #boot(stored: Iterable<Uint8Array>): void {
     this.cursorBase = drawCursorBase();
-    this.#loop.boot(this.#self.inc, stored, records);
+    this.#loop.boot(this.#self.inc, stored, this.#decodeRecords(stored));
   }
 
   #openTrace(path: string): void {
@@ -388,6 +397,7 @@ export class ReplicaHost implements Replica {
 
   #onDurable(lsn: number): void {
     this.#effects.release(lsn);
+    this.#disk.onSync();
     this.#loop.enqueue({ kind: 'durable', lsn });
   }
 
@@ -400,13 +410,16 @@ export class ReplicaHost implements Replica {
     this.#effects.trace?.flush();
   }
 
-  #decodeRecord(bytes: Uint8Array): unknown {
-    const record = this.#codec.readRecord(bytes);
-    if (record !== undefined) return record;
-    throw new UserError(
-      `the log in ${this.#options.dataDir} contains records that are not valid for ${this.#protocol.name}`,
-      'It was written by another protocol or version. Choose another directory with --data.',
-    );
+  *#decodeRecords(stored: Iterable<Uint8Array>): Generator<unknown, void> {
+    for (const bytes of stored) {
+      const record = this.#codec.readRecord(bytes);
+      if (record === undefined)
+        throw new UserError(
+          `the log in ${this.#options.dataDir} contains records that are not valid for ${this.#protocol.name}`,
+          'It was written by another protocol or version. Choose another directory with --data.',
+        );
+      yield record;
+    }
   }
 
   #onRejected(error: UserError): void {
@@ -432,7 +445,7 @@ export class ReplicaHost implements Replica {
 
   get #owner(): Owner {
     const { cluster, protocol } = this.#options;
-    return { id: this.#self.id, cluster, protocol: protocol.name };
+    return { id: this.#self.id, cluster, protocol: protocol.name, format: protocol.dataFormat };
   }
 
   /**

@@ -7,18 +7,18 @@ import { raft } from '../protocols/raft/raft.ts';
 import { startHosts } from './hosts.case.ts';
 import { eventually, pause } from './replicas.case.ts';
 import { FileLog } from './file-log.ts';
-import { memoryLog, type ReplicaLog } from './replica-log.ts';
+import { memoryLog, type ReplicaLog, type StreamedLog } from './replica-log.ts';
 import { Storage } from './storage.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'hermes-logs-'));
 afterAll(() => rmSync(dir, { recursive: true }));
 
 const bytes = (...words: string[]): Buffer[] => words.map((word) => Buffer.from(word));
-const decodeRecords = async (log: ReplicaLog): Promise<string[]> =>
-  (await log.read()).records.map((record) => Buffer.from(record).toString());
+const decodeRecords = async (log: StreamedLog): Promise<string[]> =>
+  Array.from((await log.read()).records, (record) => Buffer.from(record).toString());
 
 let logs = 0;
-const FACTORIES: Readonly<Record<string, () => Promise<ReplicaLog>>> = {
+const FACTORIES: Readonly<Record<string, () => Promise<StreamedLog>>> = {
   file: async () => {
     const directory = join(dir, String(++logs));
     mkdirSync(directory);
@@ -30,7 +30,8 @@ const FACTORIES: Readonly<Record<string, () => Promise<ReplicaLog>>> = {
 describe.each(Object.entries(FACTORIES))('a log in %s', (_, make) => {
   test('returns the appended records in order, with the last position', async () => {
     const log = await make();
-    expect(await log.read()).toMatchObject({ records: [], last: 0 });
+    expect(await decodeRecords(log)).toEqual([]);
+    expect((await log.read()).last).toBe(0);
     await log.append({ records: bytes('a', ''), last: 2 });
     await log.append({ records: bytes('x'.repeat(100_000)), last: 3 });
     await log.append({ records: [], last: 3 });
@@ -49,7 +50,8 @@ describe.each(Object.entries(FACTORIES))('a log in %s', (_, make) => {
     await log.append({ records: bytes('c'), last: 4 });
     expect(await decodeRecords(log)).toEqual(['state', 'c']);
     await log.replace({ records: [], last: 5 });
-    expect(await log.read()).toMatchObject({ records: [], last: 5 });
+    expect(await decodeRecords(log)).toEqual([]);
+    expect((await log.read()).last).toBe(5);
     await log.close();
   });
 
@@ -64,11 +66,11 @@ describe.each(Object.entries(FACTORIES))('a log in %s', (_, make) => {
     // The caller reuses its buffer after appending.
     record.fill('!');
     storage.append(Buffer.from('two'));
-    expect((await storage.reload()).map(String)).toEqual(['one', 'two']);
+    expect(Array.from(await storage.reload(), String)).toEqual(['one', 'two']);
     expect(durable).toEqual([2]);
     storage.checkpoint(bytes('both'));
     storage.append(Buffer.from('three'));
-    expect((await storage.reload()).map(String)).toEqual(['both', 'three']);
+    expect(Array.from(await storage.reload(), String)).toEqual(['both', 'three']);
     await storage.close();
   });
 });

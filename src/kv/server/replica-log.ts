@@ -40,6 +40,11 @@ export interface ReplicaLog {
   close(): Promise<void>;
 }
 
+/** A log that need not hold all its records in memory. They may be iterated repeatedly, until the next write. */
+export interface StreamedLog extends Omit<ReplicaLog, 'read'> {
+  read(): Promise<Omit<LogRecords, 'records'> & { readonly records: Iterable<Uint8Array> }>;
+}
+
 /** Creates an in-memory log, which is lost when the process exits. */
 export function memoryLog(): ReplicaLog {
   let groups: LogGroup[] = [];

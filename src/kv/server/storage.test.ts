@@ -37,7 +37,7 @@ async function write(...groups: string[][]): Promise<void> {
 async function read(): Promise<{ records: string[]; last: number; cutBytes: number }> {
   const { storage, records, cutBytes } = await Storage.open(dir, ignore);
   await storage.close();
-  return { records: records.map(String), last: storage.lastLsn, cutBytes };
+  return { records: Array.from(records, String), last: storage.lastLsn, cutBytes };
 }
 
 describe('the log', () => {
@@ -137,7 +137,7 @@ describe('checkpoints', () => {
     storage.append(Buffer.from('dropped'));
     expect(storage.checkpoint([Buffer.from('A'), Buffer.from('B')])).toBe(4);
     expect(storage.append(Buffer.from('c'))).toBe(5);
-    expect((await storage.reload()).map(String)).toEqual(['A', 'B', 'c']);
+    expect(Array.from(await storage.reload(), String)).toEqual(['A', 'B', 'c']);
     expect(storage.append(Buffer.from('d'))).toBe(6);
     await storage.close();
     expect(await read()).toEqual({ records: ['A', 'B', 'c', 'd'], last: 6, cutBytes: 0 });

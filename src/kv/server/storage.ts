@@ -3,29 +3,34 @@
  * into the next, so at most one group is unsynced. A checkpoint replaces everything before it. A failed write is never
  * retried, because the contents of the disk are then unknown; the process exits instead.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { concatBytes } from '../../base/memory.ts';
 import { toBytes } from '../codec/lazy-bytes.ts';
 import { FileLog, type OpenFile } from './file-log.ts';
-import type { LargeRecord } from './log-file.ts';
-import type { LogGroup, ReplicaLog } from './replica-log.ts';
+import type { LargeRecord, SlicedGroup } from './log-file.ts';
+import type { LogGroup, StreamedLog } from './replica-log.ts';
 
 export interface StorageOptions {
   /** Called when the log is durable up to `lsn`. */
   readonly onDurable: (lsn: number) => void;
   /** Called when a write or sync fails, after which the process must exit. */
   readonly onFailure: (error: Error) => void;
+  /** Reports whether a fuzzy checkpoint must be abandoned, so that the log itself does not run out of space. */
+  readonly isDiskExhausted?: () => boolean;
   /** Opens a file for writing. The default uses the real file system. */
   readonly openFile?: OpenFile;
   /** Whether the default log is synced when it is read. The default is true. */
   readonly syncsAtRecovery?: boolean;
   /** The underlying log. The default is a file in the data directory. */
-  readonly log?: ReplicaLog | undefined;
+  readonly log?: StreamedLog | undefined;
 }
 
 /** A checkpoint that has not been started yet. */
 interface Checkpoint {
   /** Its first record, if that is too large to encode at once. */
   readonly first: LargeRecord | undefined;
+  /** Its slices, if it is fuzzy. */
+  readonly fuzzy?: Pick<SlicedGroup, 'slices' | 'confirm'>;
   /** Its other records, and those that were appended since. */
   readonly records: Buffer[];
   /** Whether the old log stays in use while the checkpoint is written. */
@@ -33,7 +38,7 @@ interface Checkpoint {
 }
 
 export class Storage {
-  readonly #log: ReplicaLog;
+  readonly #log: StreamedLog;
   readonly #options: StorageOptions;
   #pending: Buffer[] = [];
   #last: number;
@@ -43,9 +48,11 @@ export class Storage {
   #compaction: Promise<void> | undefined;
   #busy: Promise<void> | undefined;
   #failed = false;
+  /** Whether the latest fuzzy checkpoint must not replace the log. */
+  #isAbandoned = false;
   syncs = 0;
 
-  private constructor(log: ReplicaLog, last: number, options: StorageOptions) {
+  private constructor(log: StreamedLog, last: number, options: StorageOptions) {
     this.#log = log;
     this.#last = last;
     this.#durable = last;
@@ -56,9 +63,9 @@ export class Storage {
   static async open(
     dir: string,
     options: StorageOptions,
-  ): Promise<{ storage: Storage; records: readonly Uint8Array[]; cutBytes: number }> {
+  ): Promise<{ storage: Storage; records: Iterable<Uint8Array>; cutBytes: number }> {
     const log = options.log ?? new FileLog(dir, options.openFile, options.syncsAtRecovery);
-    const { records, last = records.length, cutBytes = 0 } = await log.read();
+    const { records, last = [...records].length, cutBytes = 0 } = await log.read();
     return { storage: new Storage(log, last, options), records, cutBytes };
   }
 
@@ -89,10 +96,39 @@ export class Storage {
     if (isBackground && (this.#checkpoint !== undefined || this.#compaction !== undefined)) {
       first.body.discard();
     } else {
+      this.#isAbandoned = true;
       this.#checkpoint?.first?.body.discard();
       this.#checkpoint = { first, records: copies, isBackground };
     }
     return ++this.#last;
+  }
+
+  /** See `Effects.compact`. The checkpoint is skipped if another is in progress. */
+  compact(readSlice: () => Uint8Array | undefined, records: readonly Uint8Array[]): boolean {
+    if (!(this.#log instanceof FileLog)) return false;
+    if (this.#checkpoint !== undefined || this.#compaction !== undefined) return true;
+    this.#isAbandoned = false;
+    const fuzzy = { slices: this.#readSlices(readSlice), confirm: () => this.#confirmSlices() };
+    const copies = records.map((record) => Buffer.from(record));
+    this.#checkpoint = { first: undefined, fuzzy, records: copies, isBackground: true };
+    this.#last++;
+    return true;
+  }
+
+  *#readSlices(readSlice: () => Uint8Array | undefined): Generator<Uint8Array, void> {
+    for (;;) {
+      this.#isAbandoned ||= this.#options.isDiskExhausted?.() === true;
+      const slice = this.#isAbandoned ? undefined : readSlice();
+      if (slice === undefined) return;
+      yield slice;
+    }
+  }
+
+  /** The slices may reflect any record so far, so the new log must have them all. */
+  async #confirmSlices(): Promise<boolean> {
+    const last = this.#last;
+    while (this.#durable < last && !this.#isAbandoned && !this.#failed) await sleep(1);
+    return !this.#isAbandoned && !this.#failed;
   }
 
   /** Starts writing the pending records. If a write is already in progress, they are written automatically after it. */
@@ -123,15 +159,16 @@ export class Storage {
     await this.#startWriting();
   }
 
-  /** Resolves when the pending records and checkpoints have been written, or have failed. */
+  /** Resolves when the pending records and checkpoints have been written, or have failed. A fuzzy one is abandoned. */
   async drain(): Promise<void> {
+    this.#isAbandoned = true;
     this.flush();
     await this.#busy;
     await this.#compaction;
   }
 
   /** Reads the log again, for a new incarnation. Nothing may be appended meanwhile, because a read resets the log's end. */
-  async reload(): Promise<readonly Uint8Array[]> {
+  async reload(): Promise<Iterable<Uint8Array>> {
     await this.drain();
     return (await this.#log.read()).records;
   }
@@ -174,9 +211,9 @@ export class Storage {
     await appended;
   }
 
-  #replace({ first, records }: Checkpoint, last: number): Promise<void> {
+  #replace({ first, fuzzy, records }: Checkpoint, last: number): Promise<void> {
     const log = this.#log;
-    if (first === undefined) return log.replace({ records, last });
+    if (first === undefined) return log.replace({ ...fuzzy, records, last });
     if (log instanceof FileLog) return log.replace({ first, records, last });
     return log.replace({
       records: [concatBytes([first.head, toBytes(first.body)]), ...records],

@@ -43,6 +43,8 @@ export class Host implements Effects<unknown, unknown> {
    */
   cachedUs: number | undefined;
   readonly disk = new Disk<Envelope | DeferredResponse>();
+  /** The latest incarnation whose disk was destroyed, or 0. */
+  wipedIncarnation = 0;
   wantsReincarnation = false;
   readonly #sends = new Uint16Array(MAX_NODES);
   readonly #world: HostEnvironment;
@@ -89,6 +91,11 @@ export class Host implements Effects<unknown, unknown> {
 
   checkpoint(records: readonly unknown[]): number {
     return this.disk.checkpoint(records);
+  }
+
+  compact(readSlice: (maxBytes: number) => unknown, records: readonly unknown[]): boolean {
+    this.disk.compact(readSlice, records);
+    return true;
   }
 
   reborn(): void {

@@ -3,7 +3,7 @@
  * changed, and checks the whole state after a step that may affect everything. It finds the same violation at the same
  * step as a full check would.
  */
-import type { NodeId } from '../../base/operation.ts';
+import type { NodeId, NodeRef } from '../../base/operation.ts';
 import type { Invariant, ProtocolEvent, GlobalState } from '../protocols/machine.ts';
 import type { Violation } from '../protocols/model/model.ts';
 import type { Protocol } from '../protocols/protocol.ts';
@@ -17,6 +17,7 @@ export interface WorldView {
   readonly atUs: number;
   /** Returns the first true time at which a node's clock reads `us`, assuming that its rate stays the same. */
   trueUs(node: NodeId, us: number): number;
+  findSyncedLog?(ref: NodeRef): readonly unknown[] | undefined;
 }
 
 interface NamedInvariant {
@@ -155,6 +156,10 @@ class LiveGlobalState implements GlobalState<unknown, unknown, unknown> {
 
   get messages(): Iterable<unknown> {
     return this.#sent ?? unwrapMessages(this.#view.inFlight.values());
+  }
+
+  findSyncedLog(ref: NodeRef): readonly unknown[] | undefined {
+    return this.#view.findSyncedLog?.(ref);
   }
 
   get atUs(): number {

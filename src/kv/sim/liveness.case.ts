@@ -4,7 +4,9 @@
  */
 import type { NodeName } from '../../base/operation.ts';
 import { type Random, random } from '../../base/random.ts';
-import { FaultTrial, type TrialOptions } from './fault-trial.case.ts';
+import { MEMBERSHIP_TIMING } from '../protocols/membership/timing.ts';
+import { getFaultModel } from '../protocols/protocol.ts';
+import { FaultTrial, type TimedFault, type TrialOptions } from './fault-trial.case.ts';
 import { drawChanges } from './member-changes.case.ts';
 import { drawCommonFaults, drawMinorityFaults } from './minority-faults.case.ts';
 
@@ -54,12 +56,16 @@ export async function checkLiveness(
 
   // A link that keeps failing briefly is a slow link, behind which responses arrive in bursts.
   const flaps = faults.some(({ fromMs }) => fromMs > settledMs);
-  const share = trial.availability.measure(settledMs, endMs, flaps ? 1000 : 100);
+  // Every update waits for a member whose disk is slow, but not slow enough for an eviction.
+  const { data, rejoinsEmpty } = getFaultModel(protocol, options.options);
+  const awaitsDisk = data === 'disk' && rejoinsEmpty && faults.some(isToleratedDisk);
+  const share = trial.availability.measure(settledMs, endMs, flaps || awaitsDisk ? 1000 : 100);
+  const maxOutageMs = (awaitsDisk ? 2 : 1) * MAX_OUTAGE_MS;
   const outageMs = trial.measureOutageMs(settledMs, endMs);
   const bystander = [...trial.evicted].find((node) => isSimple && !faulty.includes(node));
   const violations = [
     trial.failure ?? trial.findAnomaly(),
-    mustServe && outageMs > MAX_OUTAGE_MS && `stall: no majority served for ${outageMs} ms`,
+    mustServe && outageMs > maxOutageMs && `stall: no majority served for ${outageMs} ms`,
     isAlone &&
       share < MIN_AVAILABILITY &&
       `availability: updates succeeded ${Math.round(100 * share)}% of the time`,
@@ -70,6 +76,10 @@ export async function checkLiveness(
     mustServe && bystander && `eviction: ${bystander} is healthy`,
   ];
   return { trial, violation: violations.find((text) => typeof text === 'string') };
+}
+
+function isToleratedDisk({ kind, params }: TimedFault): boolean {
+  return kind === 'disk' && 1000 * (params?.['delayMs'] ?? 0) < MEMBERSHIP_TIMING.leaseUs.us;
 }
 
 /** Draws a minority of the members, which often includes the leader or consists of initial nodes. */

@@ -12,6 +12,8 @@ const load = (name: string) => loadProtocol(name) as Protocol;
 const REPLICATED = PROTOCOL_NAMES.filter((name) => name !== 'solo');
 const { isolated, dead, deaf, slow } = SIMPLE_FAULTS;
 
+/** A durable store would recover from the loss of its last running copy, which hides the bugs of eviction. */
+const IN_MEMORY = { durable: false };
 const SEEDS = cases(100, 2);
 const TIMEOUT = { timeout: 60_000 + 20_000 * SEEDS };
 
@@ -21,8 +23,8 @@ test.each([
   ['trust-unsteady-member', 197, /^eviction/],
   ['majority-of-acceptors', 101, /could not be read/],
 ])('the liveness test detects the bug %s', async (bug, seed, violation) => {
-  expect(await findViolation('hermes', seed, [bug])).toMatch(violation);
-  expect(await findViolation('hermes', seed)).toBeUndefined();
+  expect(await findViolation('hermes', seed, [bug], IN_MEMORY)).toMatch(violation);
+  expect(await findViolation('hermes', seed, [], IN_MEMORY)).toBeUndefined();
 });
 
 test('hermes sweeps although a member has almost the longest round trip', async () => {
@@ -73,7 +75,7 @@ describe.each(['hermes', 'craq'])('%s', (name) => {
 
   test('keeps the data if the links of one node fail in turn and it then restarts', async () => {
     const run = async (seed: number, bugs: string[] = []) => {
-      const trial = new FaultTrial({ protocol, size: 3, seed, bugs });
+      const trial = new FaultTrial({ protocol, size: 3, seed, bugs, options: IN_MEMORY });
       const faults = [
         { ...isolated('n1', ['n3']), fromMs: 1000, untilMs: 2200 },
         { ...deaf('n1', ['n2']), fromMs: 2200, untilMs: 3400 },

@@ -45,6 +45,8 @@ export function drawMembership(seed: number, limits: MembershipLimits = {}): Sce
       ...base.world,
       timing,
       options: {
+        // With such slow disks, a durable store completes few updates. `total-crashes.case.ts` tests that.
+        durable: false,
         ...base.world.options,
         chunkKeys: rng.split('chunks').pick([1, 1, 2, 512]),
         ...(limits.sweeps && { sweepBytes: Number.EPSILON }),

@@ -128,6 +128,15 @@ test(`passes the seeds from ${TEST_SEED} on`, { timeout: cases(180_000) }, () =>
     runSeed(seed, { nodes: [3, 3, 4, 5], keys: [1, 4], clients: [2, 10] });
 });
 
+test(
+  'a durable store survives the same faults, including slow and destroyed disks',
+  { timeout: 600_000 },
+  () => {
+    for (let seed = 1; seed <= cases(200, 30); seed++)
+      runSeed(seed, { nodes: [3, 3, 4, 5], options: { durable: true, checkpointBytes: 500 } });
+  },
+);
+
 test('frequent sweeps keep every key linearizable', { timeout: 600_000 }, () => {
   const seeds = cases(300, 30);
   const limits = { sweeps: true, kinds: ['register'], drawnOptions: RANDOMIZED_OPTIONS } as const;

@@ -1,5 +1,6 @@
 /** Runs one seeded scenario: its clients and faults, then quiescence, then the history check. */
 import { MEMBERSHIP_TIMING } from '../protocols/membership/timing.ts';
+import type { NodeId } from '../../base/operation.ts';
 import { random } from '../../base/random.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import type { Timing } from '../protocols/machine.ts';
@@ -22,6 +23,8 @@ export interface RunOptions extends WorldOptions {
   readonly maxSettleSteps?: number;
   /** Whether nodes rejoin automatically; see `settle`. */
   readonly rejoins?: boolean;
+  /** The nodes that are not restarted when the faults are healed. */
+  readonly staysDown?: readonly NodeId[];
   /** Does what a membership service eventually would, before the cluster must quiesce. */
   readonly heal?: (world: World) => void;
 }
@@ -60,8 +63,9 @@ export function toReplayOptions<O extends RunOptions>(options: O): O & ReplayOpt
 }
 
 /** Heals all faults and lets the world quiesce. */
-function healAndSettle(world: World, options: RunOptions): void {
-  for (const host of world.hosts) if (!host.up) world.restart(host.id);
+export function healAndSettle(world: World, options: RunOptions): void {
+  for (const { id, up } of world.hosts)
+    if (!up && !options.staysDown?.includes(id)) world.restart(id);
   if (!world.failure) options.heal?.(world);
   if (options.settle !== false)
     settle(world, {

@@ -105,6 +105,13 @@ export class World implements HostEnvironment {
     return this.#clocks.trueUs(node, us);
   }
 
+  findSyncedLog({ id, inc }: NodeRef): readonly unknown[] | undefined {
+    const host = this.hosts[id];
+    return host !== undefined && inc > host.wipedIncarnation
+      ? host.disk.syncedRecords()
+      : undefined;
+  }
+
   /** Returns how far a clock has drifted ahead since the start, in µs. */
   clockErrorUs(node: NodeId): number {
     return this.#clocks.errorUs(node);
@@ -216,7 +223,10 @@ export class World implements HostEnvironment {
     if (!host || host.up) return false;
     if (this.#record) this.#recordStep({ do: empty ? 'restart-empty' : 'restart', node });
     this.#begin(host);
-    if (empty) host.disk.wipe();
+    if (empty) {
+      host.disk.wipe();
+      host.wipedIncarnation = host.incarnation;
+    }
     try {
       this.#boot(host);
     } catch (error) {

@@ -34,6 +34,10 @@ export class KeyMap<V> {
     return this.table.freeBytes;
   }
 
+  get dataBytes(): number {
+    return this.table.dataBytes;
+  }
+
   get rowCount(): number {
     return this.table.rowCount;
   }
@@ -41,6 +45,11 @@ export class KeyMap<V> {
   /** Returns the key in a row, or undefined if the row is free. */
   keyAt(row: number): Key | undefined {
     return this.table.name(row);
+  }
+
+  /** Returns the entry in a row that is not free. */
+  entryAt(row: number): V {
+    return this.#layout.read(this.table, row);
   }
 
   has(key: Key): boolean {

@@ -63,6 +63,8 @@ export function seedKeyTables(k0: number, k1: number): void {
 }
 
 export class KeyTable implements RowMatcher {
+  /** The total size of the values and their keys. */
+  dataBytes = 0;
   readonly #rowBytes: number;
   readonly #k0 = secret[0];
   readonly #k1 = secret[1];
@@ -286,6 +288,11 @@ export class KeyTable implements RowMatcher {
     // V8 does not inline a `DataView` method whose arguments branch.
     const length = value === null ? ABSENT : value.length;
     view.setInt32(at + VALUE_LENGTH, length, true);
+    if (length !== oldLength) {
+      const keyLength = view.getInt32(at + KEY_LENGTH, true);
+      if (oldLength !== ABSENT) this.dataBytes -= keyLength + oldLength;
+      if (length !== ABSENT) this.dataBytes += keyLength + length;
+    }
     if (oldLength > inlineBytes) {
       const reference = view.getInt32(start, true);
       if (length === oldLength && length <= MAX_BLOCK_BYTES) return this.#fill(reference, value!);

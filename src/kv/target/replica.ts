@@ -7,6 +7,7 @@ import { Definite, type Op } from '../../base/operation.ts';
 import { FAULTS } from './replica-faults.ts';
 import { createMemberChanges, findLeader } from './replica-members.ts';
 import { queryJson, connectTo, fetchStatus } from './replica-admin.ts';
+import { getFaultModel } from '../protocols/protocol.ts';
 import { loadProtocol } from '../protocols/protocols.ts';
 import {
   toCommand,
@@ -91,7 +92,7 @@ export function replicaTarget(
     status: fetchStatus,
     ...(protocol?.hasLeader === true && { leader: findLeader }),
     ...(protocol?.members !== undefined && { members: createMemberChanges(protocol.members) }),
-    ...(protocol !== undefined && { survives: protocol.survives }),
+    ...(protocol !== undefined && { survives: getFaultModel(protocol, options.options) }),
     dataFiles: ['log'],
     faults: FAULTS,
     // The divergence check is available only for protocols whose replicas must converge.

@@ -24,9 +24,16 @@ const HASHES: Readonly<Record<string, readonly string[]>> = {
     '1105eeb00ac2e3c5',
     '1105eeb00ac2e3c5',
     '7f1af1ab128dff9c',
+    'fee1dfe7eff57ddd',
   ],
   abd: ['c87bc7594cc5c079'],
-  craq: ['56a8c85ad7a94825', '56a8c85ad7a94825', '60cce41cf26fd2be', '60cce41cf26fd2be'],
+  craq: [
+    '56a8c85ad7a94825',
+    '56a8c85ad7a94825',
+    '60cce41cf26fd2be',
+    '60cce41cf26fd2be',
+    'e342e27364e92790',
+  ],
   raft: [
     '87f8dc2bbd11eee4',
     '87f8dc2bbd11eee4',

@@ -75,6 +75,9 @@ export class Companions {
     if (move.keepsRunning || move.updates === 'none') return undefined;
     // Only a handover that waits for several updates has time for a crash.
     const isBusy = move.updates === 'many';
+    const { data, crashAll } = this.#options;
+    // Only the connected majority returns from this crash, which interrupts the eviction of the others.
+    if (data === 'memory' && crashAll !== undefined && index % 6 === 4) return this.#crashAll();
     const first = this.firstTurns[index];
     if (first === 'kill') return this.#killCutOff(turn);
     const crash =

@@ -25,8 +25,7 @@ export function selectDefaultFaults(
   { context, bugs, random }: FaultPlanning,
   options: GeneratorOptions,
 ): SelectedFaults & { readonly words: readonly string[]; readonly wanted: readonly FaultChoice[] } {
-  const isVolatile =
-    context.subject.volatile === true || findDataLocation(mode, context) === 'memory';
+  const isVolatile = context.subject.volatile ?? findDataLocation(mode, context) === 'memory';
   const defaults = listDefaults(context, nodes, isVolatile);
   // A kill would erase the only copy of the data. Unless the subject forbids it, the user may still name it, and gets a warning.
   const isSpared = ({ kind, asked }: FaultChoice): boolean =>

@@ -119,6 +119,7 @@ export function findDataLocation(
   requested: string | undefined,
   context: Pick<PlanContext, 'subject' | 'modes' | 'mode'>,
 ): 'memory' | 'disk' | undefined {
+  if (context.subject.recoversAll === true) return 'memory';
   const { survives } = findModeTarget(findMode(requested, context)?.name, context);
   return (survives ?? context.subject.target.survives)?.data;
 }

@@ -88,7 +88,7 @@ test('only the knobs that set the failover stay when the nodes restart', async (
 });
 
 test.each<[PlanRequest, Partial<PlanContext>]>([
-  [{ protocol: 'hermes' }, {}],
+  [{ protocol: 'hermes', options: ['durable=false'] }, {}],
   [{ protocol: 'raft', runtime: 'sim' }, {}],
   [{ ...ETCD, knobs: false }, {}],
   [{ ...ETCD, skipInitialCheck: true }, {}],

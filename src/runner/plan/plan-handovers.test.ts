@@ -98,9 +98,12 @@ describe('all nodes crash at once', () => {
   const listCrashes = async (flags: PlanRequest, more?: Partial<PlanContext>) =>
     (await listShapes(flags, more)).filter((shape) => /^(kill:all|disk:|power:)/.test(shape));
 
-  test('in the built-in store, which then also loses its unsynced data', async () => {
-    expect(await listCrashes({ protocol: 'raft' })).toEqual(['disk:lose-unsynced']);
-  });
+  test.for(['raft', 'hermes', 'craq'])(
+    'in %s, which also loses its unsynced data',
+    async (protocol) => {
+      expect(await listCrashes({ protocol })).toEqual(['disk:lose-unsynced']);
+    },
+  );
 
   test('in a durable system, which loses power only on request', async () => {
     expect(await listCrashes({ system: 'etcd' })).toEqual(['kill:all']);
@@ -109,7 +112,7 @@ describe('all nodes crash at once', () => {
   });
 
   test('unless the data is in memory, or the mode has a caveat', async () => {
-    expect(await listCrashes({ protocol: 'hermes' })).toEqual([]);
+    expect(await listCrashes({ protocol: 'hermes', options: ['durable=false'] })).toEqual([]);
     const faultCaveats = { 'kill:all': 'Writes are synced once a second.' };
     const modes = [{ name: 'lazy', promises: ['linearizable'], about: '', faultCaveats }];
     expect(await listCrashes({ system: 'etcd' }, { modes })).toEqual([]);

@@ -65,7 +65,10 @@ export function planHandovers(
     dynamicQuorum,
     awaitsRead: hasReads(request, context),
     delaysLinks: isPlain && canDelay && context.regions === undefined,
-    crashAll: isPlain && data === 'disk' ? chooseCrash(request, context) : undefined,
+    crashAll:
+      isPlain && (data === 'disk' || subject.recoversAll)
+        ? chooseCrash(request, context)
+        : undefined,
     membership: mayChangeMembers(request, context)
       ? dependsOnMembers
         ? 'single'

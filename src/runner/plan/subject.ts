@@ -30,6 +30,11 @@ export interface Subject {
   readonly knobs?: Readonly<Record<string, readonly KnobSetting[]>>;
   /** Whether a node loses its data when it is killed. */
   readonly volatile?: boolean;
+  /**
+   * Whether the data survives a crash of all nodes, although a node that restarts alone must copy it from the others. The
+   * faults are then planned as for data in memory, and crashes of all nodes are added.
+   */
+  readonly recoversAll?: boolean;
   /** Whether the client has its own conformance tests, so that a run needs no initial check. */
   readonly trustedClient?: boolean;
   /** Whether to reject a workload that needs an unsupported operation, instead of omitting that operation. */

@@ -127,7 +127,7 @@ export function allLost({ notRecovered: nodes }: RunEvents): Doubt | undefined {
   if (lostNodes.length === 0) return undefined;
   return {
     reason: 'lost',
-    why: `${joinList(lostNodes)} ${lostNodes.length === 1 ? 'reports' : 'report'} that the data is lost: all members were down at the same time, and the protocol keeps data only in memory. The replicas now reject every operation instead of serving an empty store. On a running cluster, hermes cluster reset starts again with an empty store.`,
+    why: `${joinList(lostNodes)} ${lostNodes.length === 1 ? 'reports' : 'report'} that the data is lost: all members were down at the same time, and none of them had it on disk. The replicas now reject every operation instead of serving an empty store. On a running cluster, hermes cluster reset starts again with an empty store.`,
     detail: { nodes: lostNodes },
   };
 }

@@ -8,6 +8,7 @@
 import type { Key, NodeId, NodeRef } from '../../../base/operation.ts';
 import { advanceTransfer, nextChunk, sendChunk } from '../state-transfer.ts';
 import type { Chain } from './chain.ts';
+import { logChange } from './log-entries.ts';
 import type { CopiedKey, Copy, CopyRequest, Draft, DraftedKey } from './messages.ts';
 import { type Core, cleanVersion, newestVersion } from './state.ts';
 import { acceptUpdate } from './updates.ts';
@@ -33,8 +34,12 @@ export function updateTransfer(s: Core, chain: Chain): void {
 
 function endTransfer(s: Core): void {
   s.copying = undefined;
-  s.unconfirmed.clear();
+  for (const key of s.unconfirmed.keys()) dropUnconfirmed(s, key);
   s.out.cancelTimer(COPY_TIMER);
+}
+
+function dropUnconfirmed(s: Core, key: Key): void {
+  if (s.unconfirmed.delete(key)) logChange(s, { kind: 'confirmed', key });
 }
 
 /** Repeats an unanswered request, and after several sends it to the next member up the chain. */
@@ -48,11 +53,12 @@ export function onCopyTimer(s: Core): void {
   requestChunk(s);
 }
 
-function requestChunk(s: Core): void {
+/** The request waits for the log position `after`, so that a copy cannot outrun the local disk. */
+function requestChunk(s: Core, after = s.log.commit(s.out)): void {
   const { chain, copying } = s;
   if (chain === undefined || copying === undefined || copying.done) return;
   const source = chain.order[chain.order.indexOf(s.self.id) - 1 - copying.skipped] as NodeId;
-  s.out.send(source, { kind: 'COPY_REQ', epoch: chain.view.epoch, cursor: copying.cursor }, 0);
+  s.out.send(source, { kind: 'COPY_REQ', epoch: chain.view.epoch, cursor: copying.cursor }, after);
   s.out.setTimer(COPY_TIMER, s.config.timing.retransmitUs);
 }
 
@@ -67,10 +73,10 @@ export function onCopyRequest(s: Core, from: NodeRef, { epoch, cursor }: CopyReq
       const { version, value } = newestVersion(s, key);
       return { key, version, value };
     });
-    sendChunk<Copy>(s.out, from.id, { kind: 'COPY', epoch, ...chunk });
+    sendChunk<Copy>(s, from.id, { kind: 'COPY', epoch, ...chunk });
   } else if (isConfirmed || !chain.view.full.some(({ id }) => id === from.id)) {
     const chunk = nextChunk(s, s.store, request, (key) => draftKey(s, key));
-    sendChunk<Draft>(s.out, from.id, { kind: 'DRAFT', epoch, ...chunk });
+    sendChunk<Draft>(s, from.id, { kind: 'DRAFT', epoch, ...chunk });
   }
 }
 
@@ -83,6 +89,8 @@ function draftKey(s: Core, key: Key): DraftedKey {
 export function onCopy(s: Core, _from: NodeRef, m: Copy | Draft): void {
   const { copying, chain } = s;
   if (copying === undefined || copying.done || m.cursor !== copying.cursor) return;
+  // The next chunk may be in transit while this one is synced.
+  const after = s.log.commit(s.out);
   for (const item of m.items) {
     storeClean(s, item);
     if ('updates' in item) (chain?.full === true ? confirmKey : keepUnconfirmed)(s, item);
@@ -91,7 +99,7 @@ export function onCopy(s: Core, _from: NodeRef, m: Copy | Draft): void {
   s.counters.chunksReceived++;
   copying.timeouts = 0;
   if (chain?.full === true && (m.done || s.unconfirmed.size === 0)) return endTransfer(s);
-  if (!m.done) return requestChunk(s);
+  if (!m.done) return requestChunk(s, after);
   s.out.cancelTimer(COPY_TIMER);
   s.hints.caughtUp();
 }
@@ -99,6 +107,7 @@ export function onCopy(s: Core, _from: NodeRef, m: Copy | Draft): void {
 function storeClean(s: Core, { key, version, value }: CopiedKey): void {
   if (compareVersions(version, newestVersion(s, key).version) <= 0) return;
   s.store.set(key, { version, value });
+  logChange(s, { kind: 'stored', key, version, value });
   if (s.out.quiet !== true)
     s.out.event({ type: 'take', key, ts: formatKeyVersion(version), detail: { version, value } });
 }
@@ -106,21 +115,26 @@ function storeClean(s: Core, { key, version, value }: CopiedKey): void {
 function keepUnconfirmed(s: Core, { key, version, value, updates }: DraftedKey): void {
   if (updates.length === 0) return;
   // A key that is absent from the store would be missing from this node's own drafts.
-  if (!s.store.has(key)) s.store.set(key, { version, value });
+  if (!s.store.has(key)) {
+    s.store.set(key, { version, value });
+    logChange(s, { kind: 'stored', key, version, value });
+  }
   s.unconfirmed.set(key, { base: version, updates });
+  logChange(s, { kind: 'unconfirmed', key, base: version, updates });
 }
 
 /** The predecessor holds every committed version, so its dirty ones replace those of the first draft. */
 function confirmKey(s: Core, { key, updates }: DraftedKey): void {
-  s.unconfirmed.delete(key);
+  dropUnconfirmed(s, key);
   for (const update of updates) acceptUpdate(s, key, update);
 }
 
 /** CQ-16: no other node can tell the head which of the versions were committed, so it commits them all. */
 function adoptUnconfirmed(s: Core): void {
-  for (const key of [...s.unconfirmed.keys()].toSorted())
+  for (const key of [...s.unconfirmed.keys()].toSorted()) {
     for (const update of listUnconfirmed(s, key)) acceptUpdate(s, key, update);
-  s.unconfirmed.clear();
+    dropUnconfirmed(s, key);
+  }
 }
 
 /** Lists the unconfirmed versions that follow the newest one. There are none if another head has written the key since. */

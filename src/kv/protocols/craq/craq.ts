@@ -2,6 +2,7 @@
 import type { KeyLike } from '../../../base/key-view.ts';
 import { LINEARIZABLE } from '../../../base/mode.ts';
 import { BATCH_BYTES } from '../batching.ts';
+import { DATA_RECORDS, DURABLE_VIEWS, type DataRecord, defineLogOptions } from '../data-log.ts';
 import { createInPlaceReads } from '../in-place.ts';
 import type { AcceptorRecord } from '../membership/codec.ts';
 import type { MembershipMessage } from '../membership/messages.ts';
@@ -20,6 +21,7 @@ import { craqModel } from './model.ts';
 import { CRAQ_DATA } from './replica.ts';
 import { CHAIN_SCRIPT, CRAQ_SCRIPT } from './script-dialect.ts';
 import { cleanVersion, type CraqState } from './state.ts';
+import { CRAQ_STORAGE } from './storage.ts';
 import { CRAQ_TIMING } from './timing.ts';
 import { formatKeyVersion } from './version.ts';
 
@@ -54,6 +56,8 @@ const COMMON = {
     countUpdates: ({ core }: CraqState) => core.counters.versions,
   },
   countReusableBytes: ({ core }: CraqState) => core.store.freeBytes,
+  countCheckpointBytes: ({ core }: CraqState) =>
+    core.log.isEnabled ? CRAQ_STORAGE.countBytes(core) : undefined,
   isKeyIdle: ({ core }: CraqState, key: KeyLike) => !core.dirty.has(String(key)),
   countValueBytes: ({ core }: CraqState, key: string) => cleanVersion(core, key).value?.length ?? 0,
   inPlaceReads: createInPlaceReads(({ core }: CraqState) => core.store),
@@ -65,14 +69,15 @@ const COMMON = {
 } satisfies Partial<Protocol>;
 
 /** CRAQ without its membership service. Test scripts and the model checker supply the views. */
-const chain: Protocol<CraqState<undefined>, CraqMessage, never, ScriptedCommand, CraqGhost> = {
+const chain: Protocol<CraqState<undefined>, CraqMessage, DataRecord, ScriptedCommand, CraqGhost> = {
   ...COMMON,
   name: 'craq-chain',
   revision: 3,
+  options: { ...COMMON.options, ...defineLogOptions(3, false) },
   about: 'the data path of craq, without membership',
-  machine: composeReplica(CRAQ_DATA, scriptedMembership),
+  machine: composeReplica(CRAQ_DATA, scriptedMembership, false),
   messages: craqMessages,
-  records: { encode() {}, decode: () => undefined },
+  records: DATA_RECORDS,
   show: formatCraqMessage,
   script: CHAIN_SCRIPT,
 };
@@ -80,17 +85,18 @@ const chain: Protocol<CraqState<undefined>, CraqMessage, never, ScriptedCommand,
 export const craq: Protocol<
   CraqState<MembershipState>,
   CraqMessage | MembershipMessage,
-  AcceptorRecord,
+  AcceptorRecord | DataRecord,
   MembershipCommand,
   CraqGhost
 > = {
   ...COMMON,
   ...withMembership(craqMessages, formatCraqMessage),
   name: 'craq',
-  revision: 4,
-  about:
-    'chain replication in which any node serves reads; data is kept in memory (USENIX ATC 2009)',
-  machine: composeReplica(CRAQ_DATA, reliableMembership),
+  revision: 5,
+  options: { ...COMMON.options, ...defineLogOptions(5, true) },
+  survives: DURABLE_VIEWS,
+  about: 'chain replication in which any node serves reads (USENIX ATC 2009)',
+  machine: composeReplica(CRAQ_DATA, reliableMembership, true),
   script: CRAQ_SCRIPT,
   models: { of: (bounds) => craqModel(chain, bounds) },
   dataPath: chain,

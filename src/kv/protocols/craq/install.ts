@@ -37,6 +37,10 @@ export function stop(s: Core): void {
     'this node was removed before the whole chain had it',
   );
   for (const { id } of s.updates.values()) respond(s, id, indeterminateError);
+  discardData(s);
+}
+
+export function discardData(s: Core): void {
   for (const collection of [
     s.store,
     s.dirty,
@@ -45,6 +49,7 @@ export function stop(s: Core): void {
     s.reads,
     s.taken,
     s.unconfirmed,
+    s.unsynced,
   ])
     collection.clear();
   s.woken = [];

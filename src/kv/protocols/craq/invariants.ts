@@ -4,8 +4,11 @@ import type { Key } from '../../../base/operation.ts';
 import { sameBytes } from '../../../base/memory.ts';
 import { newestVersionGhost, plainGhost } from '../ghosts.ts';
 import type { GlobalState, InvariantTriggers } from '../machine.ts';
+import type { View } from '../membership.ts';
 import { M8_EXPLANATION } from '../membership/invariants.ts';
-import { type Core, cleanVersion, newestVersion } from './state.ts';
+import { SYNCED_LOG_EXPLANATION, checkSyncedLogs } from '../synced-logs.ts';
+import { type Core, cleanVersion, newCore, newestVersion } from './state.ts';
+import { CRAQ_STORAGE } from './storage.ts';
 import { type Version, compareVersions, formatKeyVersion, type VersionedValue } from './version.ts';
 
 export interface CraqGhost {
@@ -13,6 +16,8 @@ export interface CraqGhost {
   readonly clean: Map<Key, Version>;
   /** Describes the first query that a tail accepted without waiting for the newest of these versions. */
   staleQuery: string | null;
+  /** The latest view that any node has installed or been removed by. */
+  view: View | null;
 }
 
 type CraqWorld = GlobalState<{ readonly core: Core }, unknown, CraqGhost>;
@@ -21,9 +26,13 @@ type CraqInvariant = (world: CraqWorld) => string | undefined;
 const CLEAN_GHOST = newestVersionGhost('clean', compareVersions);
 
 export const CRAQ_GHOST = plainGhost<CraqGhost>(
-  () => ({ clean: CLEAN_GHOST.init(), staleQuery: null }),
+  () => ({ clean: CLEAN_GHOST.init(), staleQuery: null, view: null }),
   (ghost, node, event) => {
     CLEAN_GHOST.on(ghost.clean, node, event);
+    if (event.type === 'install' || event.type === 'leave') {
+      const { view } = event.detail as { readonly view: View };
+      if (view.epoch > (ghost.view?.epoch ?? 0)) ghost.view = view;
+    }
     if (event.type !== 'query') return;
     const version = event.detail as Version;
     const newest = ghost.clean.get(event.key as Key);
@@ -37,6 +46,13 @@ export const CRAQ_INVARIANTS: Readonly<Record<string, CraqInvariant>> = {
   'chain-order': forEachKey(checkChainOrder),
   'nobody-behind': forEachKey(checkNoStaleNode),
   'current-tail': ({ ghost }) => ghost.staleQuery ?? undefined,
+  'synced-log': checkSyncedLogs<Core, CraqGhost>({
+    create: newCore,
+    storage: CRAQ_STORAGE,
+    findView: ({ view }) => view ?? undefined,
+    listKeys: ({ clean }) => clean.keys(),
+    findMissing: findMissingVersion,
+  }),
 };
 
 /** These frequent membership events change no key, view or lease of the node, so they need no check. */
@@ -117,11 +133,20 @@ function checkNoStaleNode(world: CraqWorld, cores: readonly Core[], key: Key): s
   );
 }
 
+function findMissingVersion({ ghost }: CraqWorld, s: Core, key: Key): string | undefined {
+  const newest = ghost.clean.get(key);
+  const held = [newestVersion(s, key), ...(s.unconfirmed.get(key)?.updates ?? [])];
+  if (newest === undefined || held.some(({ version }) => compareVersions(version, newest) >= 0))
+    return undefined;
+  return formatKeyVersion(newest);
+}
+
 /** A plain-language explanation of each invariant violation. */
 export const CRAQ_EXPLANATIONS: Readonly<Record<string, string>> = {
   'one-value': 'the same write has two different values',
   'chain-order': 'a node has a write that its predecessor lacks, so the write may be lost',
   'nobody-behind': 'a node would return a value older than a committed one',
   'current-tail': 'a tail responds to a version query with a version older than a committed one',
+  'synced-log': SYNCED_LOG_EXPLANATION,
   M8: M8_EXPLANATION,
 };

@@ -119,10 +119,11 @@ function formatCopiedKey(item: CopiedKey | DraftedKey): string {
 const CURSOR = nullable(LATIN1);
 const STORED_FIELDS = { key: LATIN1, version: KEY_VERSION, value: VALUE };
 const CHUNK_FIELDS = { next: CURSOR, done: BOOL, of: UINT };
-const UPDATE = struct<Update>({
+export const ORIGIN = struct<Update['by']>({ id: ID, inc: UINT, nth: UINT, floor: UINT });
+export const UPDATE = struct<Update>({
   version: KEY_VERSION,
   value: VALUE,
-  by: struct<Update['by']>({ id: ID, inc: UINT, nth: UINT, floor: UINT }),
+  by: ORIGIN,
   result: RESULT,
 });
 

@@ -17,6 +17,7 @@ export function craqModel(protocol: Protocol, bounds: Bounds): Model {
         self: core.self,
         epoch: core.chain?.view.epoch ?? 0,
         copied: core.copying?.done === true,
+        log: core.log,
       }),
       atOnce: false,
       promoteEarly: false,

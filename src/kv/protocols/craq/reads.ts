@@ -10,6 +10,7 @@ import {
   respond,
   awaitClean,
   cleanVersion,
+  findSyncPosition,
   newestVersion,
   isOperational,
   unavailableError,
@@ -18,10 +19,11 @@ import { compareVersions, formatKeyVersion, type Version, type VersionedValue } 
 
 /** Serves a read on an operational node. The key may be borrowed. */
 export function read(s: Core, id: number, key: KeyLike, deadlineUs: number): void {
-  const { out, dirty, store } = s;
+  const { out, dirty, unsynced, store } = s;
   s.counters.reads++;
-  if (out.replyBorrowed === undefined || (dirty.size > 0 && dirty.has(String(key))))
-    return beginRead(s, id, String(key), deadlineUs);
+  const isBusy =
+    (dirty.size > 0 && dirty.has(String(key))) || (unsynced.size > 0 && unsynced.has(String(key)));
+  if (out.replyBorrowed === undefined || isBusy) return beginRead(s, id, String(key), deadlineUs);
   // CQ-8 without a copy of the value.
   if (out.quiet !== true) emitRead(s, id, String(key), cleanVersion(s, String(key)).version);
   out.replyBorrowed(id, store.borrowValue(key));
@@ -80,7 +82,11 @@ export function sendVersion(s: Core, to: number, id: number, key: Key): void {
   if (chain === undefined || (!isOperational(s) && !s.config.bugs.has('query-without-lease')))
     return;
   const { version } = cleanVersion(s, key);
-  s.out.send(to, { kind: 'IS', epoch: chain.view.epoch, key, id, version }, 0);
+  s.out.send(
+    to,
+    { kind: 'IS', epoch: chain.view.epoch, key, id, version },
+    findSyncPosition(s, key),
+  );
 }
 
 /** CQ-11: completes the read with the version that the tail reported, or a newer clean one. */
@@ -104,7 +110,7 @@ export function completeRead(s: Core, id: number, { version, value }: VersionedV
   s.reads.delete(id);
   if (!isOperational(s)) return respond(s, id, unavailableError(s));
   if (s.out.quiet !== true) emitRead(s, id, pending.key, version);
-  respond(s, id, { type: 'value', value });
+  respond(s, id, { type: 'value', value }, findSyncPosition(s, pending.key));
 }
 
 function emitRead({ out }: Core, id: number, key: Key, version: Version): void {

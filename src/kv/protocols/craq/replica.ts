@@ -12,6 +12,7 @@ import { type CraqMessage, craqMessages } from './messages.ts';
 import { onVersionQuery, onVersionResponse, completeRead, sendVersion } from './reads.ts';
 import { armTimer, onGone, onRequest, onTick } from './requests.ts';
 import { type Core, newCore, newStore, isOperational, type Waiter, cleanVersion } from './state.ts';
+import { CRAQ_STORAGE } from './storage.ts';
 import { onClean, onForward, onPut, onForwardResult, sendResult } from './updates.ts';
 import { compareVersions } from './version.ts';
 
@@ -32,6 +33,7 @@ export const CRAQ_DATA: DataPathDefinition<Core, CraqMessage, CraqGhost> = {
   install,
   stop,
   serves: isOperational,
+  storage: CRAQ_STORAGE,
   status({ self, chain, copying, store, dirty, counters }) {
     const role = chain === undefined ? 'none' : describeRole(chain, self.id);
     return {
@@ -47,13 +49,14 @@ export const CRAQ_DATA: DataPathDefinition<Core, CraqMessage, CraqGhost> = {
     };
   },
   save(core, w) {
-    const { config: _, out: __, hints: ___, listing: ____, counters: _____, chain, ...rest } = core;
+    const { config: _, out: __, hints: ___, log: ____, ...state } = core;
+    const { listing: _listing, counters: _counters, chain, ...rest } = state;
     w.bytes(toCanonical({ view: chain?.view ?? null, ...rest }));
   },
-  load(r, config) {
+  load(r, config, log) {
     const { view, ...rest } = fromCanonical(r.bytes()) as { view: Chain['view'] | null } & Core;
     const core = {
-      ...newCore(config as Core['config'], rest.self.inc),
+      ...newCore(config as Core['config'], rest.self.inc, log),
       ...rest,
       store: newStore(rest.store),
     };

@@ -6,6 +6,7 @@
 import type { Key, NodeId, Result } from '../../../base/operation.ts';
 import { KeyMap, type RowLayout } from '../../table/key-map.ts';
 import type { TransferProgress } from '../state-transfer.ts';
+import { DataLog } from '../data-log.ts';
 import type { UpdateCommand } from '../evaluate.ts';
 import { type DataPath, NO_HINTS, unavailableErrorFor } from '../in-view.ts';
 import { type Config, type Effects, NO_EFFECTS } from '../machine.ts';
@@ -20,6 +21,7 @@ import {
   INITIAL_VERSION,
   type Update,
   type Version,
+  compareVersions,
 } from './version.ts';
 
 export interface Dirty {
@@ -98,6 +100,8 @@ export interface Core extends DataPath {
   readonly taken: Map<NodeId, DedupRecord>;
   copying: CopyProgress | undefined;
   readonly unconfirmed: Map<Key, Unconfirmed>;
+  /** The clean versions of the last node that are not durable yet, in the order of the log. Nothing may reveal them (P-3). */
+  readonly unsynced: Map<Key, { readonly lsn: number; readonly version: Version }>;
   /** The local time at which the timer fires, or 0 if it is not armed. */
   tickUs: number;
   /** The list of keys that this node is sending in a state transfer. It is not part of the saved state. */
@@ -142,13 +146,14 @@ export function newStore(
 }
 
 /** Creates a node that has no keys and is not in a view. */
-export function newCore(config: Config<CraqTiming>, inc: number): Core {
+export function newCore(config: Config<CraqTiming>, inc: number, log = new DataLog()): Core {
   return {
     config,
     self: { id: config.self, inc },
     chain: undefined,
     leaseUntilUs: 0,
     lost: false,
+    log,
     store: newStore(),
     dirty: new Map(),
     waiting: new Map(),
@@ -159,6 +164,7 @@ export function newCore(config: Config<CraqTiming>, inc: number): Core {
     taken: new Map(),
     copying: undefined,
     unconfirmed: new Map(),
+    unsynced: new Map(),
     tickUs: 0,
     listing: undefined,
     counters: Object.fromEntries(COUNTERS.map((name) => [name, 0])) as Record<Counter, number>,
@@ -177,6 +183,30 @@ export function newestVersion(s: Core, key: Key): VersionedValue {
   return s.dirty.get(key)?.updates.at(-1) ?? cleanVersion(s, key);
 }
 
+export function addDirty(s: Core, key: Key, update: Update): void {
+  if (!s.store.has(key)) s.store.set(key, UNWRITTEN);
+  const dirty = s.dirty.get(key) ?? { updates: [], sentUs: s.nowUs };
+  dirty.updates = [...dirty.updates, update];
+  s.dirty.set(key, dirty);
+}
+
+/** Makes the dirty versions of a key clean up to a version, and returns them. */
+export function takeClean(s: Core, key: Key, upTo: Version): readonly Update[] {
+  const updates = s.dirty.get(key)?.updates ?? [];
+  const clean = updates.filter(({ version }) => compareVersions(version, upTo) <= 0);
+  const last = clean.at(-1);
+  if (last === undefined) return clean;
+  if (clean.length === updates.length) s.dirty.delete(key);
+  else s.dirty.set(key, { updates: updates.slice(clean.length), sentUs: s.nowUs });
+  s.store.set(key, { version: last.version, value: last.value });
+  return clean;
+}
+
+/** Returns the log position that a message or a response must wait for if it reveals the clean version of this key. */
+export function findSyncPosition({ unsynced }: Core, key: Key): number {
+  return unsynced.get(key)?.lsn ?? 0;
+}
+
 /** Schedules a task for when the key is clean up to a version, and no earlier than the end of this step. */
 export function awaitClean(s: Core, key: Key, waiter: Waiter): void {
   s.waiting.set(key, [...(s.waiting.get(key) ?? []), waiter]);
@@ -188,8 +218,8 @@ export function isOperational(s: Core, nowUs: number = s.nowUs): boolean {
   return s.chain?.full === true && nowUs < s.leaseUntilUs && s.unconfirmed.size === 0;
 }
 
-export function respond(s: Core, id: number, result: Result): void {
-  s.out.reply(id, result, 0);
+export function respond(s: Core, id: number, result: Result, after = 0): void {
+  s.out.reply(id, result, after);
 }
 
 /** Returns the error for a request that this node cannot serve. */

@@ -3,17 +3,19 @@ import type { Key, NodeRef, Result } from '../../../base/operation.ts';
 import { type UpdateCommand, evaluate } from '../evaluate.ts';
 import { resend } from '../machine.ts';
 import { failure } from '../results.ts';
+import { logChange, logClean } from './log-entries.ts';
 import type { Clean, Forward, Put, ForwardResult } from './messages.ts';
 import {
-  UNWRITTEN,
   type Core,
   type PendingUpdate,
   type DedupRecord,
   respond,
+  addDirty,
   awaitClean,
   cleanVersion,
   newestVersion,
   isOperational,
+  takeClean,
 } from './state.ts';
 import {
   type Version,
@@ -93,27 +95,35 @@ function getDedupRecord(s: Core, { id, inc, floor }: UpdateOrigin): DedupRecord 
   return record;
 }
 
+/** Records that an update has created a version. */
+export function markTaken(s: Core, by: UpdateOrigin): void {
+  getDedupRecord(s, by).results.set(by.nth, null);
+}
+
 /** Sends the result of an update that created no version to the node where it originated. */
 export function sendResult(s: Core, by: UpdateOrigin, result: Result): void {
   const { chain } = s;
   if (chain === undefined) return;
   getDedupRecord(s, by).results.set(by.nth, result);
-  if (isLocal(s, by)) completeUnwritten(s, by.nth, result);
+  // The result may depend on a version that is not durable yet.
+  const after = s.unsynced.size > 0 ? s.log.commit(s.out) : 0;
+  if (isLocal(s, by)) completeUnwritten(s, by.nth, result, after);
   else if (chain.members[by.id]?.inc === by.inc)
-    s.out.send(by.id, { kind: 'TOLD', epoch: chain.view.epoch, nth: by.nth, result }, 0);
+    s.out.send(by.id, { kind: 'TOLD', epoch: chain.view.epoch, nth: by.nth, result }, after);
 }
 
 export function onForwardResult(s: Core, _from: NodeRef, { nth, result }: ForwardResult): void {
-  completeUnwritten(s, nth, result);
+  completeUnwritten(s, nth, result, 0);
 }
 
 /** CQ-16: if an earlier head received the update too, its version may survive in a draft and be committed later. */
-function completeUnwritten(s: Core, nth: number, result: Result): void {
+function completeUnwritten(s: Core, nth: number, result: Result, after: number): void {
   const isCertain = s.updates.get(nth)?.head === s.chain?.head;
   completeUpdate(
     s,
     nth,
     isCertain ? result : failure('UNKNOWN', 'the head changed while it was in flight'),
+    after,
   );
 }
 
@@ -122,11 +132,11 @@ function isLocal({ self }: Core, { id, inc }: UpdateOrigin): boolean {
 }
 
 /** Responds to the local client that submitted the update. */
-function completeUpdate(s: Core, nth: number, result: Result): void {
+function completeUpdate(s: Core, nth: number, result: Result, after: number): void {
   const pending = s.updates.get(nth);
   if (pending === undefined) return;
   s.updates.delete(nth);
-  respond(s, pending.id, result);
+  respond(s, pending.id, result, after);
 }
 
 /** CQ-4, CQ-5: handles a version that arrives from the predecessor. */
@@ -135,7 +145,7 @@ export function onPut(s: Core, from: NodeRef, m: Put): void {
   if (chain === undefined || chain.before !== from.id) return;
   const { version } = cleanVersion(s, m.key);
   if (compareVersions(m.version, version) <= 0) {
-    s.out.send(from.id, cleanMessage(s, m.key, version), 0);
+    s.out.send(from.id, cleanMessage(s, m.key, version), s.log.commit(s.out));
     return;
   }
   acceptUpdate(s, m.key, m);
@@ -148,7 +158,7 @@ export function acceptUpdate(s: Core, key: Key, update: Update): void {
   // An earlier version is missing, so wait for its retransmission. A joining node may skip it, because the state
   // transfer covers it.
   if (s.chain?.full === true && update.version.n > newest.n + 1) return;
-  getDedupRecord(s, update.by).results.set(update.by.nth, null);
+  markTaken(s, update.by);
   storeDirty(s, key, update);
 }
 
@@ -158,13 +168,12 @@ function storeDirty(s: Core, key: Key, { version, value, by, result }: Update): 
   s.counters.versions++;
   const pending = isLocal(s, by) ? s.updates.get(by.nth) : undefined;
   if (pending !== undefined) pending.placed = true;
-  if (!s.store.has(key)) s.store.set(key, UNWRITTEN);
-  const dirty = s.dirty.get(key) ?? { updates: [], sentUs: s.nowUs };
-  dirty.updates = [...dirty.updates, { version, value, by, result }];
-  s.dirty.set(key, dirty);
+  const update = { version, value, by, result };
+  addDirty(s, key, update);
+  logChange(s, { kind: 'dirty', key, update });
   if (s.out.quiet !== true)
     s.out.event({ type: 'take', key, ts: formatKeyVersion(version), detail: { version, value } });
-  propagate(s, key, dirty.updates.slice(-1), false);
+  propagate(s, key, [update], false);
 }
 
 /**
@@ -178,11 +187,13 @@ function propagate(s: Core, key: Key, updates: readonly Update[], isRetry: boole
   if (chain.after !== undefined)
     for (const update of updates) {
       const m: Put = { kind: 'PUT', epoch, key, ...update };
-      if (isRetry) resend(s.out, chain.after, m, `PUT ${epoch} ${m.version.n} ${key}`, 0);
-      else s.out.send(chain.after, m, 0);
+      const after = s.log.commit(s.out);
+      if (isRetry) resend(s.out, chain.after, m, `PUT ${epoch} ${m.version.n} ${key}`, after);
+      else s.out.send(chain.after, m, after);
     }
   const ignoresShadow = chain.tail === s.self.id && s.config.bugs.has('shadow-not-counted');
-  if (chain.after === undefined || ignoresShadow) makeClean(s, key, newestVersion(s, key).version);
+  if (chain.after === undefined || ignoresShadow)
+    makeClean(s, key, newestVersion(s, key).version, true);
 }
 
 /** Retransmits all dirty versions of a key to the successor. `isRetry` means that they were already sent in this epoch. */
@@ -195,24 +206,28 @@ export function retransmitDirty(s: Core, key: Key, isRetry = false): void {
 
 /** CQ-7: marks versions clean when the successor acknowledges them. */
 export function onClean(s: Core, from: NodeRef, { key, version }: Clean): void {
-  if (s.chain?.after === from.id) makeClean(s, key, version);
+  if (s.chain?.after === from.id) makeClean(s, key, version, false);
 }
 
-function makeClean(s: Core, key: Key, upTo: Version): void {
-  const { chain, dirty } = s;
-  const updates = dirty.get(key)?.updates ?? [];
-  const clean = updates.filter(({ version }) => compareVersions(version, upTo) <= 0);
-  const last = clean.at(-1);
-  if (chain === undefined || last === undefined) return;
-  const dirtyUpdates = updates.slice(clean.length);
-  if (dirtyUpdates.length === 0) dirty.delete(key);
-  else dirty.set(key, { updates: dirtyUpdates, sentUs: s.nowUs });
-  s.store.set(key, { version: last.version, value: last.value });
-  if (s.out.quiet !== true)
-    s.out.event({ type: 'clean', key, ts: formatKeyVersion(last.version), detail: last.version });
-  if (chain.before !== undefined) s.out.send(chain.before, cleanMessage(s, key, last.version), 0);
-  for (const { by, result } of clean) if (isLocal(s, by)) completeUpdate(s, by.nth, result);
+/** P-3: only the last node can hold a clean version that is not durable, because the others sync before they forward it. */
+function makeClean(s: Core, key: Key, upTo: Version, isLast: boolean): void {
+  const { chain } = s;
+  const clean = takeClean(s, key, upTo);
+  const version = clean.at(-1)?.version;
+  if (chain === undefined || version === undefined) return;
+  logClean(s, key, version);
+  const after = isLast ? s.log.commit(s.out) : 0;
+  if (s.unsynced.size > 0) s.unsynced.delete(key);
+  if (after > 0) s.unsynced.set(key, { lsn: after, version });
+  else emitClean(s, key, version);
+  if (chain.before !== undefined) s.out.send(chain.before, cleanMessage(s, key, version), after);
+  for (const { by, result } of clean) if (isLocal(s, by)) completeUpdate(s, by.nth, result, after);
   s.woken.push(key);
+}
+
+export function emitClean({ out }: Core, key: Key, version: Version): void {
+  if (out.quiet !== true)
+    out.event({ type: 'clean', key, ts: formatKeyVersion(version), detail: version });
 }
 
 function cleanMessage({ chain }: Core, key: Key, version: Version): Clean {

@@ -14,6 +14,7 @@ import { isIdle } from './records.ts';
 import type { CoreHolder } from './invariants.ts';
 import { annotateEvent } from '../membership/annotate-event.ts';
 import { type Core, stateName } from './state.ts';
+import { HERMES_STORAGE } from './storage.ts';
 import { HERMES_TIMING } from './timing.ts';
 import { formatTs } from './timestamp.ts';
 
@@ -43,6 +44,8 @@ export const COMMON = {
     countUpdates: ({ core }: CoreHolder) => core.counters.commits + core.counters.adopted,
   },
   countReusableBytes: (s: CoreHolder) => s.core.keys.freeBytes,
+  countCheckpointBytes: ({ core }: CoreHolder) =>
+    core.log.isEnabled ? HERMES_STORAGE.countBytes(core) : undefined,
   isKeyIdle({ core }: CoreHolder, key: KeyLike): boolean {
     const keyRecord = core.keys.borrow(key);
     return keyRecord === undefined || isIdle(keyRecord);

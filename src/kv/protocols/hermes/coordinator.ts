@@ -7,14 +7,16 @@ import type { Bytes, NodeId, NodeRef, Result } from '../../../base/operation.ts'
 import { cancelOwnedTimer, resend, setOwnedTimer } from '../machine.ts';
 import { DONE, expandResult } from '../results.ts';
 import { respond, emitEvent } from './responses.ts';
+import { logValidation, logVersion } from './log-entries.ts';
 import { type Ack, type KeyMessage, retainMessage } from './messages.ts';
-import { broadcast, buildInv, buildVal } from './outbox.ts';
+import { broadcast, buildInv, buildVal, commitFor } from './outbox.ts';
 import {
   type Core,
   type InstalledView,
   type KeyRecord,
   type PendingUpdate,
   type Request,
+  checkSynced,
   setState,
   setValue,
   touch,
@@ -139,6 +141,7 @@ function newPending(
     ackedLow: 0,
     ackedHigh: 0,
     sup: false,
+    lsn: 0,
     resent: 0,
     sentUs: 0,
     result,
@@ -166,6 +169,8 @@ function broadcastUpdate(
   rec.rmw = pending.rmw;
   rec.lastWriter = s.self;
   setState(s, rec, isReplay ? 'R' : 'W', pending);
+  if (!isReplay || s.bugs['replay-new-timestamp']) logVersion(s, rec);
+  pending.lsn = s.log.commit(s.out);
   broadcast(s, installed, buildPendingInv(s, installed, rec, pending, isReplay));
   waitForAcks(s, installed, rec, pending);
 }
@@ -178,7 +183,7 @@ function waitForAcks(
   pending: PendingUpdate,
 ): void {
   if (countMissingAcks(installed, pending) === 0) {
-    complete(s, installed, rec, pending);
+    completeIfAcknowledged(s, installed, rec, pending);
     return;
   }
   const factor = pending.resent === 0 ? 1 : Math.min(1.5 ** pending.resent, 8);
@@ -241,7 +246,18 @@ export function countAck(
   if (id < 32) pending.ackedLow |= 1 << id;
   else pending.ackedHigh |= 1 << id;
   if (sup && !s.bugs['published-rmw']) pending.sup = true;
-  if (countMissingAcks(installed, pending) <= (s.bugs['commit-before-all-acks'] ? 1 : 0))
+  completeIfAcknowledged(s, installed, rec, pending);
+}
+
+/** P-3: the local disk must acknowledge an update like any member. */
+export function completeIfAcknowledged(
+  s: Core,
+  installed: InstalledView,
+  rec: KeyRecord,
+  pending: PendingUpdate,
+): void {
+  const tolerated = s.bugs['commit-before-all-acks'] ? 1 : 0;
+  if (countMissingAcks(installed, pending) <= tolerated && checkSynced(s, pending.lsn))
     complete(s, installed, rec, pending);
 }
 
@@ -266,6 +282,7 @@ function complete(s: Core, installed: InstalledView, rec: KeyRecord, pending: Pe
     setState(s, rec, 'I', undefined);
   } else {
     setState(s, rec, 'V', undefined);
+    logValidation(s, rec);
     s.counters.commits++;
     emitEvent(s, 'commit', rec);
     emitEvent(s, 'validate', rec);
@@ -325,7 +342,13 @@ export function retransmit(s: Core, installed: InstalledView, rec: KeyRecord): v
     const isUnacknowledged = !hasAcknowledged(pending, id);
     if (!isUnacknowledged && s.options.x4) continue;
     s.counters.retransmissions++;
-    resend(s.out, id, inv, `INV ${inv.epoch} ${formatTs(pending.ts)} ${rec.key}`, 0);
+    resend(
+      s.out,
+      id,
+      inv,
+      `INV ${inv.epoch} ${formatTs(pending.ts)} ${rec.key}`,
+      commitFor(s, 'INV'),
+    );
     // The event is only for traces. The membership service rates links itself, since a large value is slow too.
     if (isUnacknowledged && shouldSuspect && s.out.quiet !== true)
       s.out.event({ type: 'suspect', detail: installed.members[id] });
@@ -343,6 +366,7 @@ export function restartUpdate(
   pending.resent = 0;
   if (!(pending.kind === 'rmw' && s.bugs['keep-rmw-acks'])) clearAcks(pending);
   const inv = retainMessage(buildPendingInv(s, installed, rec, pending, true));
-  for (const id of installed.others) if (!hasAcknowledged(pending, id)) s.out.send(id, inv, 0);
+  for (const id of installed.others)
+    if (!hasAcknowledged(pending, id)) s.out.send(id, inv, commitFor(s, 'INV'));
   waitForAcks(s, installed, rec, pending);
 }

@@ -6,6 +6,7 @@ import type { HermesTiming } from './timing.ts';
 import type { BytesLike } from '../../../base/byte-view.ts';
 import { random } from '../../../base/random.ts';
 import type { NodeRef } from '../../../base/operation.ts';
+import { DataLog } from '../data-log.ts';
 import { type Config, NO_EFFECTS } from '../machine.ts';
 import { NO_HINTS, dropMessage } from '../in-view.ts';
 import { enabledBugs } from './bugs.ts';
@@ -16,6 +17,7 @@ import { onInv, onVal } from './follower.ts';
 import { isProbe, onProbe, onProbeAck } from './group-admission.ts';
 import { GROUP_TIMER, deferIfLocked } from './group-state.ts';
 import { onGroupAck, onGroupInv, onGroupTimer, onGroupVal } from './groups.ts';
+import { logValidation } from './log-entries.ts';
 import { type HermesMessage, ReusableMessage, retainMessage } from './messages.ts';
 import { OpenRequests } from './open-requests.ts';
 import { resolveOptions } from './options.ts';
@@ -35,7 +37,11 @@ import { TRANSFER_TIMER, onChunk, onChunkRequest, onTransferTimer } from './tran
 import { onTurnMessage, pollClaims } from './turns.ts';
 
 /** Creates a node that has no keys and is not in a view. */
-export function newCore(config: Config<HermesTiming>, incarnation: number): Core {
+export function newCore(
+  config: Config<HermesTiming>,
+  incarnation: number,
+  log = new DataLog(),
+): Core {
   const bugs = enabledBugs(config);
   return {
     config,
@@ -47,6 +53,9 @@ export function newCore(config: Config<HermesTiming>, incarnation: number): Core
     installed: undefined,
     leaseUntilUs: 0,
     lost: false,
+    log,
+    gen: 0,
+    awaitsSync: false,
     keys: new KeyRecords(),
     open: new OpenRequests(),
     admitted: [],
@@ -95,7 +104,7 @@ function handle(
     case 'VAL': {
       if (isProbe(m.ts)) return onProbe(s, installed, from);
       const keyRecord = s.keys.getInUse(m.key);
-      if (keyRecord !== undefined) onVal(s, m, keyRecord);
+      if (keyRecord !== undefined && onVal(s, m, keyRecord)) logValidation(s, keyRecord);
       return;
     }
     case 'RELEASE':
@@ -121,7 +130,7 @@ function handle(
 }
 
 /** Handles the messages that a closed group had deferred. The requests that waited for its keys go first. */
-function handleReleased(s: Core, installed: InstalledView): void {
+export function handleReleased(s: Core, installed: InstalledView): void {
   if (s.groups === undefined || s.groups.released.length === 0) return;
   for (const { from, message } of s.groups.released.splice(0)) {
     settle(s);

@@ -2,6 +2,7 @@
  * The Hermes data path with scripted membership. The initial members remain members unless an admin command installs
  * another view.
  */
+import { DATA_RECORDS, type DataRecord, defineLogOptions } from '../data-log.ts';
 import type { Protocol } from '../protocol.ts';
 import { composeReplica } from '../replica.ts';
 import { scriptedMembership, type ScriptedCommand } from '../scripted-membership.ts';
@@ -17,17 +18,18 @@ import { DATA_PATH_SCRIPT } from './script-dialect.ts';
 export const hermesDataPath: Protocol<
   ReplicaState<undefined>,
   HermesMessage,
-  never,
+  DataRecord,
   ScriptedCommand,
   HermesGhost
 > = {
   ...COMMON,
   name: 'hermes-fixed',
   revision: 7,
+  options: { ...COMMON.options, ...defineLogOptions(7, false) },
   about: 'the data path of hermes, without membership',
-  machine: composeReplica(HERMES_DATA, scriptedMembership),
+  machine: composeReplica(HERMES_DATA, scriptedMembership, false),
   messages: hermesCodec,
-  records: { encode() {}, decode: () => undefined },
+  records: DATA_RECORDS,
   bugs: HERMES_BUGS,
   published: PUBLISHED,
   show: formatMessage,

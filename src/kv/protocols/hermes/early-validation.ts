@@ -6,11 +6,13 @@
 import type { NodeId } from '../../../base/operation.ts';
 import { emitEvent } from './responses.ts';
 import { popcount } from './coordinator.ts';
+import { logValidation } from './log-entries.ts';
 import {
   type Core,
   type InstalledView,
   type KeyRecord,
   type WitnessSet,
+  checkSynced,
   setState,
   touch,
 } from './state.ts';
@@ -37,7 +39,7 @@ export function recordWitness(
   if (order < 0 || (order === 0 && rec.state === 'V')) return;
   let tally = rec.tally;
   if (tally === undefined || s.compare(ts, tally.ts) > 0) {
-    tally = { ts: copyTs(ts), low: 0, high: 0 };
+    tally = { ts: copyTs(ts), low: 0, high: 0, lsn: 0 };
     rec.tally = tally;
   }
   if (s.compare(ts, tally.ts) !== 0) return;
@@ -46,14 +48,22 @@ export function recordWitness(
   validateEarly(s, installed, rec, tally);
 }
 
-function validateEarly(s: Core, installed: InstalledView, rec: KeyRecord, tally: WitnessSet): void {
+export function validateEarly(
+  s: Core,
+  installed: InstalledView,
+  rec: KeyRecord,
+  tally: WitnessSet,
+): void {
   if (rec.state !== 'I' || s.compare(tally.ts, rec.ts) !== 0 || !usesEarlyValidation(s, rec.rmw))
     return;
   const missingAcks =
     popcount(installed.othersLow & ~tally.low) + popcount(installed.othersHigh & ~tally.high);
   if (missingAcks > (s.bugs['o3-one-ack-too-few'] ? 1 : 0)) return;
+  tally.lsn ||= s.log.commit(s.out);
+  if (!checkSynced(s, tally.lsn)) return;
   rec.tally = undefined;
   setState(s, rec, 'V', rec.pend);
+  logValidation(s, rec);
   emitEvent(s, 'validate', rec);
   touch(s, rec);
 }

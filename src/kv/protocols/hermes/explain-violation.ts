@@ -1,5 +1,6 @@
 /** Explains invariant violations to readers who do not know the protocol. */
 import { M8_EXPLANATION } from '../membership/invariants.ts';
+import { SYNCED_LOG_EXPLANATION } from '../synced-logs.ts';
 
 /** The explanation of each invariant, given the node that the violation message names. */
 const EXPLANATIONS: Readonly<Record<string, (node: string) => string>> = {
@@ -18,6 +19,7 @@ const EXPLANATIONS: Readonly<Record<string, (node: string) => string>> = {
   I13: () => 'a write completed although one of the replicas never received it',
   I14: (node) => `a request at ${node} did not get its turn, so it could starve`,
   I15: () => 'the replicas disagree about which deleted keys they have freed',
+  I16: () => SYNCED_LOG_EXPLANATION,
   M1: () => 'the replicas disagree about the membership of the group',
   M2: (node) => `${node} may still serve reads although it was removed from the group`,
   M3: () => 'the membership changed in a way that can lose data',

@@ -5,6 +5,7 @@ import { failure } from '../results.ts';
 import { respond, emitEvent } from './responses.ts';
 import { countAck, finishUpdate, cancelRetransmission } from './coordinator.ts';
 import { usesEarlyValidation, recordWitness } from './early-validation.ts';
+import { logVersion } from './log-entries.ts';
 import { type Inv, type Val, retainMessage } from './messages.ts';
 import { broadcast, buildAck, buildInv, buildVal, send } from './outbox.ts';
 import {
@@ -50,6 +51,7 @@ function adopt(
   rec: KeyRecord,
 ): void {
   adoptVersion(s, from, m, rec);
+  logVersion(s, rec);
   acknowledge(s, installed, from, m, rec, false);
   // A key needs no settling if nothing waits for it and a full member is driving its update.
   const isAwaited = rec.waiting !== undefined || rec.turns !== undefined || rec.replayArmed;
@@ -189,18 +191,21 @@ function sendLocalVersion(s: Core, installed: InstalledView, to: NodeRef, rec: K
   send(s, to.id, buildInv(s, installed, rec, undefined, rmw, false));
 }
 
-export function onVal(s: Core, m: Pick<Val, 'ts'>, rec: KeyRecord): void {
+/** Returns whether the key has become Valid. */
+export function onVal(s: Core, m: Pick<Val, 'ts'>, rec: KeyRecord): boolean {
   const pending = rec.pend;
   if (s.compare(m.ts, rec.ts) === 0 || s.bugs['val-any-timestamp']) {
-    if (rec.state !== 'V') markValid(s, rec, pending);
-    return;
+    if (rec.state === 'V') return false;
+    markValid(s, rec, pending);
+    return true;
   }
   serveSupersededReads(s, rec, m.ts);
   // A VAL for the pending local write completes it, because under rule X3 a Valid peer responds with VAL, not ACK.
   const isLocal = pending?.kind === 'write' && s.compare(m.ts, pending.ts) === 0;
-  if (!isLocal || s.bugs['val-own-ignored']) return;
+  if (!isLocal || s.bugs['val-own-ignored']) return false;
   setState(s, rec, rec.state, undefined);
   finishUpdate(s, rec, pending);
+  return false;
 }
 
 /** Marks the local timestamp as committed. An older local write stays pending (state V+p). */

@@ -81,6 +81,8 @@ interface GhostNode {
   readonly ref: NodeRef;
   epoch: number;
   role: 'full' | 'shadow' | 'none';
+  /** Set if the incarnation has recovered the data of an earlier one. */
+  readonly isHeir?: true;
 }
 
 export interface HermesGhost extends MembershipGhost {
@@ -181,14 +183,16 @@ const HANDLERS: Readonly<Record<string, Handler>> = {
     g.nodes.set(node, { ref: event.detail as NodeRef, epoch: 0, role: 'none' });
   },
   install(g, node, event) {
-    const { self, view } = event.detail as { self: NodeRef; view: View };
+    const { self, view, inherits } = event.detail as { self: NodeRef; view: View; inherits?: true };
     onView(g, view);
     const role = view.full.some((ref) => ref.id === self.id) ? 'full' : 'shadow';
-    g.nodes.set(node, { ref: self, epoch: view.epoch, role });
+    const isHeir = inherits ?? g.nodes.get(node)?.isHeir;
+    g.nodes.set(node, { ref: self, epoch: view.epoch, role, ...(isHeir && { isHeir }) });
     const name = refName(self);
     const gen = view.gen[self.id] as number;
-    const hasSwept = gen > (g.installs.get(name)?.[0] ?? gen);
-    if (hasSwept && gen > (g.sweptIn ?? 0)) onSweep(g, name, gen);
+    const holder = inherits ? findPredecessor(g, self) : name;
+    const hasSwept = gen > (g.installs.get(holder)?.[0] ?? gen);
+    if (hasSwept && gen > (g.sweptIn ?? 0)) onSweep(g, holder, gen);
     g.installs.set(name, [...(g.installs.get(name) ?? []), view.epoch]);
   },
   leave(g, node, event) {
@@ -210,6 +214,10 @@ const HANDLERS: Readonly<Record<string, Handler>> = {
   replay: onReplay,
   adopt(g, node, event) {
     recordHeld(g, node, getGhostKey(g, event), event);
+  },
+  recover(g, node, event) {
+    if (!isSwept(g, event.key as Key, parseTs(event.ts as string)))
+      recordHeld(g, node, getGhostKey(g, event), event);
   },
   overtake(g, node, event) {
     const overtaken = (getGhostKey(g, event).overtaken ??= new Map());
@@ -239,6 +247,13 @@ const HANDLERS: Readonly<Record<string, Handler>> = {
   },
   reply: onReply,
 };
+
+/** Returns the name of the latest earlier incarnation that has installed a view. */
+function findPredecessor(g: HermesGhost, self: NodeRef): string {
+  const refs = [...g.views.values()].flatMap(({ full, shadow }) => [...full, ...shadow]);
+  const earlier = refs.filter((ref) => ref.id === self.id && g.installs.has(refName(ref)));
+  return refName({ id: self.id, inc: Math.max(0, ...earlier.map(({ inc }) => inc)) });
+}
 
 /** Forgets the history of each key that is deleted at the first node to apply a sweep (I15). */
 function onSweep(g: HermesGhost, node: string, epoch: number): void {
@@ -275,6 +290,7 @@ function onIssue(g: HermesGhost, node: NodeId, event: ProtocolEvent): void {
     op?.attempts.push(event.ts as string);
     if (op !== undefined) precedingTs = maxTs(precedingTs, op.before);
   }
+  if (g.nodes.get(node)?.isHeir) forgetIfLost(key, node, event.ts as string);
   recordUpdate(g, event, key, {
     ts,
     base,
@@ -284,6 +300,14 @@ function onIssue(g: HermesGhost, node: NodeId, event: ProtocolEvent): void {
     before: precedingTs,
   });
   recordHeld(g, node, key, event);
+}
+
+/** An heir may reuse a timestamp that its predecessor issued but never synced, provided that no other node has seen it. */
+function forgetIfLost({ updates, held }: GhostKey, node: NodeId, ts: string): void {
+  const update = updates.get(ts);
+  if (update === undefined || tookEffect(update)) return;
+  const holders = [...held].filter(([, ranges]) => ranges.some((range) => range.ts === ts));
+  if (holders.every(([name]) => name.startsWith(`${node}/`))) updates.delete(ts);
 }
 
 function onReplay(g: HermesGhost, node: NodeId, event: ProtocolEvent): void {

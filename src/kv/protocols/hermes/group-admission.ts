@@ -9,6 +9,7 @@ import { track } from './deadlines.ts';
 import { MAX_GROUP_WRITES } from './group-messages.ts';
 import { armGroupTimer, getGroups, openGroup } from './group-state.ts';
 import { replicateGroup } from './groups.ts';
+import { logGroup } from './log-entries.ts';
 import { isIdle } from './records.ts';
 import { emitEvent } from './responses.ts';
 import {
@@ -50,6 +51,7 @@ export function issueGroup(
     issueWrite(s, records[i] as KeyRecord, ts, pipeline[i] as Write, i === 0 ? id : undefined);
   const writes = copyBytes(ENCODED.buffer, 0, ENCODED.length);
   const group = openGroup(s, { ts, serial: ++getGroups(s).lastSerial }, writes, records);
+  logGroup(s, group, (1 << records.length) - 1, true);
   group.client = s.open.create(id, pipeline[0] as Write, deadlineUs, records[0] as KeyRecord);
   group.client.phase = 'issued';
   track(s, group.client);

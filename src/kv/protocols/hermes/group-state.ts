@@ -22,6 +22,8 @@ export interface Group extends GroupId {
   client: Request | undefined;
   /** The members whose acknowledgement is missing. It is empty unless this node is replicating the group. */
   missing: NodeId[];
+  /** The log position for which the group waits after its last acknowledgement (P-3), or 0 if it does not. */
+  lsn: number;
   /** The bitmask of the writes that some member did not hold. */
   superseded: number;
   /** The number of times that the timer has fired since the group was opened or the view changed. */
@@ -76,6 +78,7 @@ export function openGroup(
     records,
     client: undefined,
     missing: [],
+    lsn: 0,
     superseded: 0,
     age: 0,
     deferred: [],

@@ -8,7 +8,8 @@ import { PipelinedHistory } from '../../server/pipelines.case.ts';
 import { Sequencer } from '../../server/sequencer.ts';
 import type { Config } from '../machine.ts';
 import { type View, firstView } from '../membership.ts';
-import { sweepView } from '../next-view.ts';
+import { nextView, sweepView } from '../next-view.ts';
+import { failure } from '../results.ts';
 import { type Node, ScriptWorld } from '../script/script-world.ts';
 import type { ScriptedCommand } from '../scripted-membership.ts';
 import { hermesDataPath } from './data-path.ts';
@@ -30,6 +31,8 @@ export class GroupCluster {
   /** The latest view that has been decided. */
   view: View;
   readonly #requests: ClientRequest[] = [];
+  /** The node of each request that has no response yet, by id. */
+  readonly #pending = new Map<number, NodeId>();
   readonly #ready: Sequencer[] = [];
   #connections = 0;
 
@@ -37,7 +40,7 @@ export class GroupCluster {
   constructor(nodes: number, options: Config['options'] = {}, reload = true) {
     const config = { protocol: hermesDataPath, nodes, bugs: new Set<string>(), options };
     this.world = new ScriptWorld({ ...config, autoReincarnate: false }, reload, {
-      replied: (_, id, result) => this.#requests[id - 1]?.take(result),
+      replied: (_, id, result) => this.#complete(id, result),
       broke: (name, message) => void this.violations.push(`${name}: ${message}`),
       began() {},
       sent() {},
@@ -47,6 +50,10 @@ export class GroupCluster {
       crashed() {},
     });
     this.view = firstView(this.world.nodes.map((_, id) => id));
+  }
+
+  #complete(id: number, result: Result): void {
+    if (this.#pending.delete(id)) this.#requests[id - 1]?.take(result);
   }
 
   node(id: NodeId): Node {
@@ -59,14 +66,16 @@ export class GroupCluster {
 
   /** Sends a pipeline on a new connection, and returns the list to which its results are appended. */
   send(id: NodeId, commands: readonly StringCommand[], deadlineUs = Infinity): Result[] {
-    const submit = (request: ClientRequest): void =>
+    const submit = (request: ClientRequest): void => {
+      this.#pending.set(this.#requests.push(request), id);
       this.world.step(this.node(id), {
         kind: 'request',
-        id: this.#requests.push(request),
+        id: this.#requests.length,
         command: retainCommand(request.command),
         pipeline: request.pipeline?.map(retainCommand),
         deadlineUs,
       });
+    };
     const sink = { pipelining: hermesDataPath, hasCapacity: () => true, submit };
     const sequencer = new Sequencer(
       sink,
@@ -147,6 +156,28 @@ export class GroupCluster {
     };
   }
 
+  /** Restarts a node, which loses its unsynced records and fails its requests. */
+  restart(id: NodeId): void {
+    const node = this.node(id);
+    this.world.crash(node);
+    node.slow = false;
+    this.world.restart(node, false);
+    for (const [request, at] of this.#pending)
+      if (at === id) this.#complete(request, failure('UNKNOWN', 'the node crashed'));
+  }
+
+  /** Restarts full members, and decides on the view in which they are heirs. */
+  decideHeirs(ids: readonly NodeId[]): void {
+    for (const id of ids) this.restart(id);
+    const full = this.view.full.map(({ id }) => ({ id, inc: this.node(id).inc }));
+    this.view = nextView(this.view, full, this.view.shadow);
+  }
+
+  stallDisk(id: NodeId, isStalled: boolean): void {
+    this.node(id).slow = isStalled;
+    this.world.write(this.node(id));
+  }
+
   /** Makes a node of the latest view hold back its updates. */
   hold(id: NodeId): void {
     const isCurrent = this.core(id).installed?.view.epoch === this.view.epoch;
@@ -176,7 +207,10 @@ export class GroupCluster {
 
   /** Installs the latest view everywhere, and runs until no timer is armed. Throws if that never happens. */
   heal(): void {
-    for (const id of this.world.nodes.keys()) this.install(id);
+    for (const id of this.world.nodes.keys()) {
+      this.stallDisk(id, false);
+      this.install(id);
+    }
     for (let round = 0; round < 300; round++) {
       this.advance();
       this.settle();
@@ -198,10 +232,15 @@ const KEYS = ['x', 'y', 'z'];
 const STEPS = 150;
 
 /** Runs a random schedule, heals the cluster and reads all keys. */
-export function runRandomSchedule(seed: number, sweeps = false): GroupCluster {
+export function runRandomSchedule(seed: number, sweeps = false, durable = false): GroupCluster {
   const rng = random(seed);
   const options = Object.fromEntries(['x1', 'x3', 'x5', 'turns'].map((o) => [o, rng.chance(3, 4)]));
-  const cluster = new GroupCluster(rng.between(2, 4), options, seed % 20 === 0).agree();
+  if (durable) Object.assign(options, { durable, checkpointBytes: rng.pick([0, 1e6]) });
+  const cluster = new GroupCluster(
+    rng.between(durable ? 1 : 2, 4),
+    options,
+    seed % 20 === 0,
+  ).agree();
   const { world } = cluster;
   // A link that stalls keeps a group from one member while the others continue.
   let stalled = new Set<number>();
@@ -209,6 +248,7 @@ export function runRandomSchedule(seed: number, sweeps = false): GroupCluster {
   for (let step = 0, updates = 0; step < STEPS; step++) {
     if (step % 30 === 0) stalled = new Set(Array.from({ length: 4 }, () => rng.below(16)));
     const id = rng.below(world.nodes.length);
+    if (durable) disturbDisks(cluster, rng, id);
     const flights = world.flights.filter(({ from, to }) => !stalled.has(4 * from.id + to));
     const timers = [...cluster.node(id).timers.keys()];
     const key = rng.pick(KEYS);
@@ -246,6 +286,13 @@ export function runRandomSchedule(seed: number, sweeps = false): GroupCluster {
   return cluster;
 }
 
+function disturbDisks(cluster: GroupCluster, rng: Random, id: NodeId): void {
+  if (rng.chance(1, 3)) cluster.stallDisk(id, rng.chance(1, 2));
+  if (!rng.chance(1, 25)) return;
+  const full = cluster.view.full.map((ref) => ref.id);
+  cluster.decideHeirs(rng.chance(1, 2) ? full : [rng.pick(full)]);
+}
+
 function drawUpdates(core: Core, rng: Random, serial: number): StringCommand[] {
   const key = rng.pick(KEYS);
   const expected = core.keys.peek(key)?.value ?? null;
@@ -269,12 +316,12 @@ function changeView(cluster: GroupCluster, rng: Random, id: NodeId): void {
     cluster.decide(full, shadow);
     if (rng.chance(1, 2)) return;
   } else if (shadow.length < cluster.view.shadow.length) {
-    if (cluster.core(id).transfer?.done === true) cluster.decide([...full, id], shadow);
+    const { transfer, log } = cluster.core(id);
+    if (transfer?.done === true && log.copyLsn === 0) cluster.decide([...full, id], shadow);
     return;
   }
   cluster.install(id);
   cluster.advance();
-  cluster.world.crash(cluster.node(id));
-  cluster.world.restart(cluster.node(id), false);
+  cluster.restart(id);
   cluster.decide(full, [...shadow, id]);
 }

@@ -30,20 +30,20 @@ function withPartialGroup(nodes = 3): GroupCluster {
 
 const isGroupInv = (kind: string) => kind === 'GROUP_INV';
 
-test(
-  'random schedules keep the order, the invariants and progress',
+test.for([false, true])(
+  'random schedules keep the order, the invariants and progress (durable: %s)',
   { timeout: 600 * SEEDS },
-  () => {
+  (durable) => {
     let groups = 0;
     for (let seed = 1; seed <= SEEDS; seed++) {
-      const { history, violations, world } = runRandomSchedule(seed, seed % 4 === 0);
+      const { history, violations, world } = runRandomSchedule(seed, seed % 4 === 0, durable);
       expect(violations, `seed ${seed}`).toEqual([]);
       expect(history.check(), `seed ${seed}`).toBeUndefined();
       const pending = history.calls.filter(({ completedAt }) => completedAt === Infinity);
       expect(pending, `seed ${seed}`).toEqual([]);
       if (world.lines.some((line) => line.includes('GROUP_VAL'))) groups++;
     }
-    expect(groups).toBeGreaterThan(SEEDS / 2);
+    expect(groups).toBeGreaterThan(SEEDS / (durable ? 5 : 2));
   },
 );
 

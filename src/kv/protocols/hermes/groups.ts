@@ -25,6 +25,7 @@ import {
   getGroups,
   openGroup,
 } from './group-state.ts';
+import { logClosedGroup, logGroup } from './log-entries.ts';
 import { type Inv, ReusableMessage } from './messages.ts';
 import { remove } from './queue.ts';
 import { emitEvent, respond } from './responses.ts';
@@ -32,6 +33,7 @@ import {
   type Core,
   type InstalledView,
   type KeyRecord,
+  checkSynced,
   getOrCreateRecord,
   touch,
 } from './state.ts';
@@ -68,16 +70,24 @@ export function loadWrites(s: Core, writes: Bytes): KeyRecord[] {
 export function replicateGroup(s: Core, installed: InstalledView, group: Group): void {
   group.missing = [...installed.others];
   group.superseded = findSuperseded(s, group.records, group.ts);
-  if (group.missing.length === 0) commit(s, installed, group);
-  else sendToMissing(s, installed, group, false);
+  // Otherwise, an acknowledgement implies that the local record is durable, because the GROUP_INV has waited for it.
+  group.lsn = group.missing.length === 0 ? s.log.commit(s.out) : 0;
+  if (group.missing.length > 0) sendToMissing(s, installed, group, false);
+  else if (checkSynced(s, group.lsn)) commit(s, installed, group);
+}
+
+/** P-3: commits a group that has waited for the local disk. */
+export function commitIfSynced(s: Core, installed: InstalledView, group: Group): void {
+  if (group.lsn > 0 && checkSynced(s, group.lsn)) commit(s, installed, group);
 }
 
 function sendToMissing(s: Core, { view }: InstalledView, group: Group, isRetry: boolean): void {
   const { ts, serial, writes } = group;
   const inv: GroupInv = { kind: 'GROUP_INV', epoch: view.epoch, ts, serial, writes };
+  const after = s.log.commit(s.out);
   for (const id of group.missing)
-    if (isRetry) resend(s.out, id, inv, `GROUP_INV ${view.epoch} ${formatTs(ts)} ${serial}`, 0);
-    else s.out.send(id, inv, 0);
+    if (isRetry) resend(s.out, id, inv, `GROUP_INV ${view.epoch} ${formatTs(ts)} ${serial}`, after);
+    else s.out.send(id, inv, after);
 }
 
 function findSuperseded(s: Core, records: readonly KeyRecord[], ts: Ts): number {
@@ -96,23 +106,35 @@ export function onGroupInv(s: Core, from: NodeRef, m: GroupInv): void {
     if (since !== undefined) claims.push({ index, since });
   }
   const superseded = findSuperseded(s, records, ts);
-  s.out.send(from.id, { kind: 'GROUP_ACK', epoch, ts, serial, superseded, claims }, 0);
+  const after = s.log.commit(s.out);
+  s.out.send(from.id, { kind: 'GROUP_ACK', epoch, ts, serial, superseded, claims }, after);
 }
 
 /** Adopts the writes of a group, whose `records` must come from the latest call of `loadWrites`. */
 export function adoptGroup(s: Core, from: NodeRef, m: GroupInv, records: KeyRecord[]): void {
+  let adopted = 0;
   for (let index = 0; index < records.length; index++) {
     const rec = records[index] as KeyRecord;
-    if (s.compare(m.ts, rec.ts) > 0) adoptWrite(s, from, m, index, rec);
+    if (s.compare(m.ts, rec.ts) <= 0) continue;
+    adoptWrite(s, from, m, index, rec);
+    adopted |= 1 << index;
   }
   // A key can be Valid at this timestamp or a higher one only after the group has committed.
   const hasCommitted = records.some((rec) => rec.state === 'V');
   const isOpen = records[0]?.locks !== 0 && findGroup(s, m) !== undefined;
-  if (!hasCommitted && !isOpen && !isClosed(getGroups(s).closed, m))
-    openGroup(s, m, m.writes, records);
+  const opens = !hasCommitted && !isOpen && !isClosed(getGroups(s).closed, m);
+  if (opens) openGroup(s, m, m.writes, records);
+  logGroup(s, m, adopted, opens);
 }
 
-function adoptWrite(s: Core, from: NodeRef, m: GroupInv, index: number, rec: KeyRecord): void {
+/** Adopts one write of the group that was loaded last. */
+export function adoptWrite(
+  s: Core,
+  from: NodeRef,
+  m: Pick<GroupInv, 'epoch' | 'ts'>,
+  index: number,
+  rec: KeyRecord,
+): void {
   const inv = INVS[index] as ReusableMessage;
   inv.epoch = m.epoch;
   inv.ts = m.ts;
@@ -149,15 +171,16 @@ function commit(s: Core, { view, others }: InstalledView, group: Group): void {
   close(s, group, val);
 }
 
-export function onGroupVal(s: Core, m: GroupVal): void {
+export function onGroupVal(s: Core, m: Omit<GroupVal, 'kind' | 'epoch'>): void {
   const group = findGroup(s, m);
   if (group !== undefined) close(s, group, m);
 }
 
-function close(s: Core, group: Group, val: GroupVal): void {
+function close(s: Core, group: Group, val: Pick<GroupVal, 'ts' | 'superseded'>): void {
   const { open, closed, released } = getGroups(s);
   const { ts, records, client, deferred } = group;
   remove(open, group);
+  logClosedGroup(s, group, val.superseded);
   if (s.options.closedGroups) markClosed(closed, group);
   for (const message of deferred) released.push(message);
   for (let i = 0; i < records.length; i++) {
@@ -183,7 +206,7 @@ export function onGroupTimer(s: Core): void {
     if (age >= MAX_BACKOFF) group.deferred = [];
     s.counters.retransmissions += group.missing.length;
     if (group.missing.length > 0) sendToMissing(s, installed, group, true);
-    else replicateGroup(s, installed, group);
+    else if (group.lsn === 0) replicateGroup(s, installed, group);
   }
   if (groups.open.length > 0) armGroupTimer(s);
 }
@@ -198,4 +221,6 @@ export function restartGroups(s: Core, installed: InstalledView): void {
     group.deferred = [];
     replicateGroup(s, installed, group);
   }
+  // The groups that an heir has recovered have no timer yet.
+  if (s.groups.open.length > 0) armGroupTimer(s);
 }

@@ -2,6 +2,7 @@
  * The complete Hermes protocol: the data path combined with the Paxos-based reliable membership, which provides views,
  * leases and rejoining.
  */
+import { DURABLE_VIEWS, type DataRecord, defineLogOptions } from '../data-log.ts';
 import type { Protocol } from '../protocol.ts';
 import { composeReplica } from '../replica.ts';
 import type { AcceptorRecord } from '../membership/codec.ts';
@@ -40,16 +41,18 @@ const HERMES_MODELS: Models = {
 export const hermes: Protocol<
   ReplicaState<MembershipState>,
   HermesMessage | MembershipMessage,
-  AcceptorRecord,
+  AcceptorRecord | DataRecord,
   MembershipCommand,
   HermesGhost
 > = {
   ...COMMON,
   ...withMembership(hermesCodec, formatMessage),
   name: 'hermes',
-  revision: 8,
-  about: 'any replica serves reads and writes; data is kept in memory (ASPLOS 2020)',
-  machine: composeReplica(HERMES_DATA, reliableMembership),
+  revision: 9,
+  options: { ...COMMON.options, ...defineLogOptions(9, true) },
+  survives: DURABLE_VIEWS,
+  about: 'any replica serves reads and writes (ASPLOS 2020)',
+  machine: composeReplica(HERMES_DATA, reliableMembership, true),
   bugs: [...HERMES_BUGS, ...MEMBERSHIP_BUGS],
   published: PUBLISHED,
   healthyDiskCommand: { f: 'disk-is-healthy' },

@@ -2,12 +2,19 @@
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
 import type { View } from '../membership.ts';
 import { failure } from '../results.ts';
-import { respond } from './responses.ts';
+import { emitEvent, respond } from './responses.ts';
 import { restartUpdate } from './coordinator.ts';
 import { restartGroups } from './groups.ts';
-import { type Core, type InstalledView, type KeyRecord, setState, touch } from './state.ts';
+import {
+  COUNTERS,
+  type Core,
+  type InstalledView,
+  type KeyRecord,
+  setState,
+  touch,
+} from './state.ts';
 import { inKeyOrder, isIdle } from './records.ts';
-import { dropDeletedKeys } from './sweep.ts';
+import { enterGeneration } from './sweep.ts';
 import { ZERO } from './timestamp.ts';
 import { updateTransfer } from './transfer.ts';
 import { resetTurns } from './turns.ts';
@@ -16,8 +23,8 @@ import { resetTurns } from './turns.ts';
 export function install(s: Core, view: View): void {
   const wasFull = s.installed?.full === true;
   const installed = deriveInstalled(s, view);
-  // The generation reveals a sweep even to a node that has skipped its view.
-  if (s.installed !== undefined && s.installed.gen !== installed.gen) dropDeletedKeys(s);
+  enterGeneration(s, installed.gen);
+  if (s.installed === undefined && s.log.isEnabled) announceRecovered(s);
   s.installed = installed;
   s.hold = 'none';
   s.eager = [];
@@ -26,6 +33,13 @@ export function install(s: Core, view: View): void {
   const wasPromoted = installed.full && !wasFull;
   for (const rec of affectedKeys(s)) resetKey(s, installed, rec, wasPromoted);
   updateTransfer(s, installed);
+}
+
+/** Tells the ghost state which versions an heir holds, and excludes the recovery from the counters. */
+function announceRecovered(s: Core): void {
+  for (const name of COUNTERS) if (name !== 'dropped') s.counters[name] = 0;
+  if (s.out.quiet === true) return;
+  for (const key of s.keys.keys()) emitEvent(s, 'recover', s.keys.peek(key) as KeyRecord);
 }
 
 /** Returns the keys that a view change affects, in an order that depends only on the state. */
@@ -101,10 +115,15 @@ export function stop(s: Core): void {
     );
   }
   s.installed = undefined;
-  if (!s.bugs['keep-entries']) {
+  discardData(s, s.bugs['keep-entries']);
+}
+
+export function discardData(s: Core, keepsKeys = false): void {
+  if (!keepsKeys) {
     s.keys.clear();
     s.present = 0;
   }
+  s.gen = 0;
   s.queued = 0;
   s.groups = undefined;
   s.hold = 'none';

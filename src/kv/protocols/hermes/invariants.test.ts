@@ -336,5 +336,5 @@ describe('views and leases', () => {
 test('defines every documented invariant', () => {
   const ids = Object.keys(hermesDataPath.machine.invariants);
   const data = Array.from({ length: 15 }, (_, i) => `I${i + 1}`);
-  expect(ids).toEqual([...data, 'M1', 'M2', 'M3', 'M4', 'M6']);
+  expect(ids).toEqual([...data, 'M1', 'M2', 'M3', 'M4', 'M6', 'I16']);
 });

@@ -132,6 +132,19 @@ function findLostUpdate(
   });
 }
 
+/** I16: returns a completed or Valid timestamp of the key that a node which has recovered from its log lacks. */
+export function findMissingUpdate(
+  { ghost, nodes }: GlobalState<CoreHolder, unknown, HermesGhost>,
+  recovered: Core,
+  key: Key,
+): string | undefined {
+  const valid = nodes.map(({ core }) => core.keys.peek(key)).filter((rec) => rec?.state === 'V');
+  const required = [ghost.keys.get(key)?.done ?? ZERO, ...valid.map((rec) => getTs(ghost, rec))];
+  const logged = getTs(ghost, recovered.keys.peek(key));
+  const missing = required.find((ts) => compareTs(logged, ts) < 0);
+  return missing && formatTs(missing);
+}
+
 /** I5: every Valid timestamp has been held by all members of some view. */
 const validIsCommitted: Check = (world) => findRecord(world, checkCommitted);
 

@@ -21,6 +21,12 @@ const FREQUENT_SWEEPS = {
   run: { cannot: 'requires a lost message of a deletion in the few milliseconds before a sweep' },
 } as const;
 
+const CRASHES_OF_ALL = {
+  options: { durable: true },
+  sim: { nemesis: 'disk:lose-unsynced,kill:all,messages:lose', nodes: 3 },
+  run: { cannot: 'requires a crash within one particular sync' },
+} as const;
+
 export const MEMBERSHIP_BUGS = [
   {
     name: 'no-lease-check',
@@ -266,5 +272,42 @@ export const MEMBERSHIP_BUGS = [
     smallest: '3 nodes, 2 joins, 1 partition, 2 restarts',
     explore: MEMBERSHIP_NOT_EXPLORED,
     run: AVAILABILITY_ONLY,
+  },
+  {
+    name: 'second-ack-before-sync',
+    id: 'M48',
+    breaks: 'an ACK that follows no new record does not wait for the earlier ones',
+    anomaly: 'a completed write is missing at an heir',
+    smallest: '2 nodes, 1 write, 1 restart',
+    explore: '2-w10-rst1-durable',
+    ...CRASHES_OF_ALL,
+  },
+  {
+    name: 'inv-before-sync',
+    id: 'M49',
+    breaks: 'a coordinator sends an INV before its own record is durable',
+    anomaly: 'an heir reuses a timestamp for another value',
+    smallest: '2 nodes, 2 writes, 1 restart',
+    explore: '2-w20-rst1-durable',
+    ...CRASHES_OF_ALL,
+  },
+  {
+    name: 'promote-before-sync',
+    id: 'M50',
+    breaks: 'a shadow is promoted before its copy is durable',
+    anomaly: 'an heir lacks the keys of its last chunk',
+    smallest: '2 nodes, 1 write, 2 restarts',
+    explore: '2-w10-rst2-durable',
+    ...CRASHES_OF_ALL,
+  },
+  {
+    name: 'heir-skips-sweep',
+    id: 'M51',
+    breaks: 'an heir keeps the deleted keys of a sweep that it has missed',
+    anomaly: 'a later write is ordered before the deletion, and is lost',
+    smallest: '2 nodes, 1 write, 1 deletion, 1 sweep, 1 restart',
+    explore: '2-w10-d10-swp1-rst1-durable',
+    ...CRASHES_OF_ALL,
+    options: { durable: true, sweepBytes: 1 },
   },
 ] as const satisfies readonly BugInfo[];

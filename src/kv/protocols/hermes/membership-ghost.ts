@@ -86,7 +86,10 @@ export function onChosen(g: MembershipGhost, _node: NodeId, event: ProtocolEvent
 /** Returns the reason why `view` is not a valid successor of `before` (invariant M3), if there is one. */
 function checkSuccessor(before: View, view: View): string | undefined {
   const previousMembers = new Set([...before.full, ...before.shadow].map(refName));
-  if (!before.full.some((ref) => view.full.some((kept) => refName(kept) === refName(ref))))
+  // A later incarnation counts too, and the invariants on the data check that it has recovered everything.
+  if (
+    !before.full.some((ref) => view.full.some((kept) => kept.id === ref.id && kept.inc >= ref.inc))
+  )
     return 'no full member of the previous view remains';
   for (const ref of [...view.full, ...view.shadow]) {
     if (previousMembers.has(refName(ref))) continue;

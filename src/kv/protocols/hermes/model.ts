@@ -49,6 +49,7 @@ export function hermesModel(
         self: core.self,
         epoch: core.installed?.view.epoch ?? 0,
         copied: core.transfer?.done === true,
+        log: core.log,
         hold: core.hold,
       }),
       // Only queued requests are batched or wait for their turn.

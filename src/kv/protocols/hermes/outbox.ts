@@ -76,8 +76,20 @@ export function broadcast(s: Core, installed: InstalledView, message: Outgoing):
   sendToAll(s, installed.others, message);
 }
 
-function sendToAll({ out }: Core, to: readonly NodeId[], message: Outgoing): void {
-  if (out.sendBorrowed !== undefined) return out.sendBorrowed(to, message as HermesMessage);
+function sendToAll(s: Core, to: readonly NodeId[], message: Outgoing): void {
+  const { out } = s;
+  const after = s.log.isEnabled ? commitFor(s, message.kind) : 0;
+  if (out.sendBorrowed !== undefined) return out.sendBorrowed(to, message as HermesMessage, after);
   const copy = retainMessage(message);
-  for (const id of to) out.send(id, copy, 0);
+  for (const id of to) out.send(id, copy, after);
+}
+
+/** P-2: returns the log position that a message must wait for. It must be called after the changes that the message reveals. */
+export function commitFor(s: Core, kind: HermesMessage['kind']): number {
+  const { log, bugs } = s;
+  const lastLsn = log.lsn;
+  const after = log.commit(s.out);
+  if (after === 0 || kind === 'VAL') return 0;
+  if (bugs['inv-before-sync'] && kind === 'INV') return 0;
+  return bugs['second-ack-before-sync'] && kind === 'ACK' && after === lastLsn ? 0 : after;
 }

@@ -53,6 +53,10 @@ export class KeyRecords {
     return this.#table.rowCount;
   }
 
+  get dataBytes(): number {
+    return this.#table.dataBytes;
+  }
+
   /** The size of the idle records without a value. */
   get deletedBytes(): number {
     return this.#tombstones.bytes;
@@ -95,6 +99,13 @@ export class KeyRecords {
     return this.#findLoaded(row) ?? this.#read(row, key, this.#borrowed);
   }
 
+  /** Like `borrow`, for a row that may be free. */
+  borrowRow(row: number): KeyRecord | undefined {
+    if (this.#table.isFree(row) || this.#tombstones.isDead(row)) return undefined;
+    this.#borrowed ??= new KeyRecord(this.#table);
+    return this.#findLoaded(row) ?? this.#read(row, this.#table.borrowKey(row), this.#borrowed);
+  }
+
   /**
    * Like `get`, for the key of an ACK or a VAL. These messages arrive in the order in which their keys were loaded, so
    * the successor of the last such record usually matches, which saves hashing the key and searching the table.
@@ -107,9 +118,9 @@ export class KeyRecords {
     return rec;
   }
 
-  /** Returns the key of a loaded record without copying it. A view is valid only until the next call. */
+  /** Returns the key of a record without copying it. A view is valid only until the next call. */
   borrowKey(rec: KeyRecord): KeyLike {
-    return this.#loadedKeys.borrowKey(rec.slot) ?? rec.borrowKey();
+    return (rec.slot < 0 ? undefined : this.#loadedKeys.borrowKey(rec.slot)) ?? rec.borrowKey();
   }
 
   /** Announces a lookup to the next call of `prefetch`. */

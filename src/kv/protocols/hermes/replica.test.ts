@@ -8,7 +8,6 @@ import { type Membership, firstView } from '../membership.ts';
 import { PROTOCOL_NAMES, loadProtocol } from '../protocols.ts';
 import { HERMES_BUGS } from './bugs.ts';
 import type { HermesMessage, Inv } from './messages.ts';
-import { HERMES_OPTIONS } from './options.ts';
 import { hermesDataPath as hermes } from './data-path.ts';
 import { composeReplica } from '../replica.ts';
 import { HERMES_DATA } from './replica.ts';
@@ -373,11 +372,12 @@ describe('the membership interface', () => {
     },
     behind: (_s, epoch, from) => received.push(`behind ${epoch} from ${from.id}`),
     caughtUp: () => received.push('caught up'),
+    listRecords: () => [],
     standing: () => ({ left: false }),
     save: (s, w) => w.uint(s.steps),
     load: (r) => ({ steps: r.uint() }),
   };
-  const machine = composeReplica(HERMES_DATA, probing);
+  const machine = composeReplica(HERMES_DATA, probing, false);
   const log: string[] = [];
   const out: Effects<HermesMessage | Probe, string> = {
     send() {},
@@ -441,12 +441,7 @@ describe('protocol metadata', () => {
     for (const bug of hermes.bugs) {
       expect(bug.name).toMatch(/^[a-z0-9]+(-[a-z0-9]+)*$/);
       for (const option of Object.keys(bug.options ?? {}))
-        expect(Object.keys(HERMES_OPTIONS)).toContain(option);
+        expect(Object.keys(hermes.options)).toContain(option);
     }
-  });
-
-  test('the fixed membership keeps no log', () => {
-    expect(hermes.records.decode(undefined as never)).toBeUndefined();
-    hermes.records.encode(undefined as never, undefined as never);
   });
 });

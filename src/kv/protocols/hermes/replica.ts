@@ -1,17 +1,19 @@
 /** Adapts the Hermes data path to the generic replica. */
 import type { DataPathDefinition, Replica } from '../replica.ts';
+import { checkSyncedLogs } from '../synced-logs.ts';
 import { onRequest } from './admission.ts';
 import { hermesCodec } from './codec.ts';
 import { emitEvent } from './responses.ts';
 import { newCore, onMessage, onTimer } from './core.ts';
 import { onGone } from './deadlines.ts';
-import { type HermesGhost, hermesGhost } from './ghost.ts';
+import { type HermesGhost, hermesGhost, latestView } from './ghost.ts';
 import { install, stop } from './install.ts';
-import { INVARIANT_TRIGGERS, hermesInvariants } from './invariants.ts';
+import { INVARIANT_TRIGGERS, findMissingUpdate, hermesInvariants } from './invariants.ts';
 import { type HermesMessage, ReusableMessage } from './messages.ts';
 import { loadCore, saveCore } from './save.ts';
 import { settle } from './settle.ts';
 import { type Core, STATE_NAMES, setValue, isOperational, getOrCreateRecord } from './state.ts';
+import { HERMES_STORAGE } from './storage.ts';
 import { checkDrained, holdUpdates, isSweepDue } from './sweep.ts';
 
 export type ReplicaState<S> = Replica<Core, S>;
@@ -39,6 +41,7 @@ export const HERMES_DATA: DataPathDefinition<Core, HermesMessage, HermesGhost> =
     hold: holdUpdates,
     checkDrained,
   },
+  storage: HERMES_STORAGE,
   status({ installed, transfer, census, keys, present, counters }) {
     const states = STATE_NAMES.map((name, i) => [name, census[i] as number]);
     return {
@@ -53,7 +56,16 @@ export const HERMES_DATA: DataPathDefinition<Core, HermesMessage, HermesGhost> =
   save: saveCore,
   load: loadCore,
   ghost: hermesGhost,
-  invariants: hermesInvariants,
+  invariants: {
+    ...hermesInvariants,
+    I16: checkSyncedLogs<Core, HermesGhost>({
+      create: newCore,
+      storage: HERMES_STORAGE,
+      findView: latestView,
+      listKeys: ({ keys }) => keys.keys(),
+      findMissing: findMissingUpdate,
+    }),
+  },
   concerns: INVARIANT_TRIGGERS,
 };
 

@@ -1,10 +1,9 @@
 /** Serializes the groups of a node, as part of its state. */
 import type { Reader, Writer } from '../../../base/bytes.ts';
-import { BOOL, UINT, list, map, struct } from '../../codec/codecs.ts';
+import { BOOL, UINT, list, struct } from '../../codec/codecs.ts';
 import { readList, readMaybe, writeList, writeMaybe } from '../../codec/compound.ts';
 import { BYTES, framedCodec } from '../message-codec.ts';
 import { REF } from '../view-codec.ts';
-import type { SerialRange } from './closed-groups.ts';
 import { TS, hermesCodec } from './codec.ts';
 import {
   type DeferredMessage,
@@ -14,6 +13,7 @@ import {
   openGroup,
 } from './group-state.ts';
 import { loadWrites } from './groups.ts';
+import { CLOSED_RANGES } from './log-entries.ts';
 import type { Core, Request } from './state.ts';
 
 const HEADER = struct<Omit<Groups, 'open' | 'closed' | 'released'>>({
@@ -23,7 +23,7 @@ const HEADER = struct<Omit<Groups, 'open' | 'closed' | 'released'>>({
   isTimerArmed: BOOL,
 });
 
-const GROUP = struct<Omit<Group, 'records' | 'client'>>({
+const GROUP = struct<Omit<Group, 'records' | 'client' | 'lsn'>>({
   ts: TS,
   serial: UINT,
   writes: BYTES,
@@ -33,25 +33,26 @@ const GROUP = struct<Omit<Group, 'records' | 'client'>>({
   deferred: list(struct<DeferredMessage>({ from: REF, message: framedCodec(hermesCodec) })),
 });
 
-const CLOSED = map(UINT, list(struct<SerialRange>({ first: UINT, last: UINT })));
-
 export function writeGroups(w: Writer, s: Core, requests: readonly Request[]): void {
   const groups = getGroups(s);
   HEADER.write(w, groups);
-  if (s.options.closedGroups) CLOSED.write(w, groups.closed);
+  if (s.options.closedGroups) CLOSED_RANGES.write(w, groups.closed);
   writeList(w, groups.open, (_, group) => {
     GROUP.write(w, group);
+    if (s.log.isEnabled) w.uint(group.lsn);
     writeMaybe(w, group.client && requests.indexOf(group.client), UINT.write);
   });
 }
 
 export function readGroups(r: Reader, s: Core, requests: readonly Request[]): void {
-  Object.assign(getGroups(s), HEADER.read(r));
-  if (s.options.closedGroups) getGroups(s).closed = CLOSED.read(r);
+  const header = HEADER.read(r);
+  if (s.options.closedGroups) getGroups(s).closed = CLOSED_RANGES.read(r);
   readList(r, () => {
     const saved = GROUP.read(r);
+    const lsn = s.log.isEnabled ? r.uint() : 0;
     const client = readMaybe(r, () => requests[r.uint()]);
     const group = openGroup(s, saved, saved.writes, loadWrites(s, saved.writes));
-    return Object.assign(group, saved, { client });
+    return Object.assign(group, saved, { client, lsn });
   });
+  Object.assign(getGroups(s), header);
 }

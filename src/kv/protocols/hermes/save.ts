@@ -19,6 +19,7 @@ import {
   struct,
 } from '../../codec/codecs.ts';
 import { retainCommand } from '../../codec/borrowed-command.ts';
+import type { DataLog } from '../data-log.ts';
 import type { Config } from '../machine.ts';
 import { COMMAND, RESULT, VALUE } from '../message-codec.ts';
 import { expandResult } from '../results.ts';
@@ -27,6 +28,7 @@ import { TS } from './codec.ts';
 import { newCore } from './core.ts';
 import { deriveInstalled } from './install.ts';
 import type { HermesOptions } from './options.ts';
+import { inKeyOrder } from './records.ts';
 import { readGroups, writeGroups } from './save-groups.ts';
 import {
   type Claim,
@@ -77,11 +79,12 @@ export function saveCore(s: Core, w: Writer): void {
   writeList(w, s.eager, LATIN1.write);
   writeMaybe(w, s.transfer, TRANSFER.write);
   if (s.bugs['node-wide-version']) TS.write(w, s.lastInv);
+  if (s.log.isEnabled) writePositions(w, s);
 }
 
 /** Deserializes the state that `saveCore` wrote. The `out` and `hints` fields are left for the caller to set. */
-export function loadCore(r: Reader, config: Config<HermesTiming>): Core {
-  const s = newCore(config, r.uint());
+export function loadCore(r: Reader, config: Config<HermesTiming>, log: DataLog): Core {
+  const s = newCore(config, r.uint(), log);
   s.nowUs = r.uint();
   const view = readMaybe(r, VIEW.read);
   if (view !== undefined) s.installed = deriveInstalled(s, view);
@@ -101,7 +104,27 @@ export function loadCore(r: Reader, config: Config<HermesTiming>): Core {
   s.keys.storeIdle();
   s.transfer = readMaybe(r, TRANSFER.read);
   if (s.bugs['node-wide-version']) s.lastInv = TS.read(r);
+  s.gen = s.installed?.gen ?? 0;
+  if (log.isEnabled) readPositions(r, s);
   return s;
+}
+
+/** Lists the objects that may wait for the local disk. */
+function listWaiting({ keys }: Core): (PendingUpdate | WitnessSet)[] {
+  const waiting = inKeyOrder(keys.loaded()).flatMap(({ pend, tally }) => [pend, tally]);
+  return waiting.filter((each) => each !== undefined);
+}
+
+function writePositions(w: Writer, s: Core): void {
+  w.uint(s.gen);
+  w.bool(s.awaitsSync);
+  for (const { lsn } of listWaiting(s)) w.uint(lsn);
+}
+
+function readPositions(r: Reader, s: Core): void {
+  s.gen = r.uint();
+  s.awaitsSync = r.bool();
+  for (const each of listWaiting(s)) each.lsn = r.uint();
 }
 
 const TRANSFER = struct<Transfer>({
@@ -144,21 +167,23 @@ const KEY = struct<
   replayArmed: BOOL,
 });
 
-const PENDING_UPDATE = struct<Omit<PendingUpdate, 'firstClient'> & { value: Bytes | null }>({
-  kind: oneOf('write', 'rmw', 'replay'),
-  ts: TS,
-  value: VALUE,
-  rmw: BOOL,
-  ackedLow: INT32,
-  ackedHigh: INT32,
-  sup: BOOL,
-  resent: UINT,
-  sentUs: UINT,
-  eager: BOOL,
-  result: RESULT,
-});
+const PENDING_UPDATE = struct<Omit<PendingUpdate, 'firstClient' | 'lsn'> & { value: Bytes | null }>(
+  {
+    kind: oneOf('write', 'rmw', 'replay'),
+    ts: TS,
+    value: VALUE,
+    rmw: BOOL,
+    ackedLow: INT32,
+    ackedHigh: INT32,
+    sup: BOOL,
+    resent: UINT,
+    sentUs: UINT,
+    eager: BOOL,
+    result: RESULT,
+  },
+);
 
-const WITNESS_SET = struct<WitnessSet>({ ts: TS, low: INT32, high: INT32 });
+const WITNESS_SET = struct<Omit<WitnessSet, 'lsn'>>({ ts: TS, low: INT32, high: INT32 });
 
 const SUPERSEDED_VERSION = struct<SupersededVersion>({ ts: TS, value: VALUE, readCount: UINT });
 
@@ -202,11 +227,12 @@ function readKey(r: Reader, s: Core, requests: readonly Request[]): void {
   const pendingUpdate = readMaybe(r, () => ({
     ...PENDING_UPDATE.read(r),
     firstClient: undefined,
+    lsn: 0,
   }));
   if (pendingUpdate !== undefined) setClients(pendingUpdate, readRequests(r, requests));
   setState(s, keyRecord, state, pendingUpdate);
   keyRecord.waiting = readMaybe(r, () => readWaiting(r, requests, s.options));
-  keyRecord.tally = readMaybe(r, WITNESS_SET.read);
+  keyRecord.tally = readMaybe(r, () => ({ ...WITNESS_SET.read(r), lsn: 0 }));
   if (s.options.turns) keyRecord.turns = readMaybe(r, TURNS.read);
   s.queued += (keyRecord.waiting?.reads.length ?? 0) + (keyRecord.waiting?.updates.length ?? 0);
 }

@@ -85,6 +85,8 @@ export interface PendingUpdate {
    * completion (R-2.6).
    */
   sup: boolean;
+  /** The log position that must be durable before the update completes (P-3). */
+  lsn: number;
   /** The number of retransmissions in this epoch. */
   resent: number;
   /** The time at which the first INV was sent. */
@@ -134,6 +136,8 @@ export interface WitnessSet {
   readonly ts: Ts;
   low: number;
   high: number;
+  /** The log position that must be durable before the key is validated. It is 0 until all witnesses are known (P-3). */
+  lsn: number;
 }
 
 /** A member's request for the next turn on a key. `since` is the timestamp that first overtook its request. */
@@ -189,6 +193,10 @@ export interface Core extends DataPath {
   random: Random | undefined;
   /** The installed view, or undefined if this node is not in a view. */
   installed: InstalledView | undefined;
+  /** The generation to which the keys belong, or 0 if there is none. An heir recovers it before it installs a view. */
+  gen: number;
+  /** Whether some update waits only for the local disk. */
+  awaitsSync: boolean;
   readonly keys: KeyRecords;
   readonly open: OpenRequests;
   /** A list of one request, which is reused to admit each new update. */
@@ -331,6 +339,13 @@ export function touch(s: Core, rec: KeyRecord): void {
   if (rec.touched || s.keys.mayBeIdle(rec)) return;
   rec.touched = true;
   s.unsettled.push(rec);
+}
+
+/** P-3: reports whether the log is durable up to `lsn`. If it is not, the next sync examines the waiting updates again. */
+export function checkSynced(s: Core, lsn: number): boolean {
+  if (lsn <= s.log.durableLsn) return true;
+  s.awaitsSync = true;
+  return false;
 }
 
 /** Reports whether this node may serve requests: it must be a full member with a valid lease. */

@@ -36,7 +36,7 @@ test.each([hermes, craq])(
 
 test('recovers when the members of the next view crash after only a minority has accepted it', () => {
   const script = new Script(hermes);
-  const lines = `nodes 5 membership; form; n1 set k kept; settle
+  const lines = `nodes 5 membership durable=false; form; n1 set k kept; settle
     cut n4>n1 n4>n2 n4>n3 n5>n1 n5>n2 n5>n3; run 480ms; advance 20ms; beat n2 n3; deliver all HB; beat n1
     deliver all PREPARE n1; deliver all PROMISE; deliver ACCEPT n1 n4; drop all
     crash n1; crash n2; crash n3; heal; run 1s

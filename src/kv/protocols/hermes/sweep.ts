@@ -4,6 +4,7 @@
  * docs/store/protocol.md.
  */
 import { cancelRetransmission } from './coordinator.ts';
+import { writeGeneration } from './log-entries.ts';
 import { type Core, STATE_NAMES, setState, touch } from './state.ts';
 import { inKeyOrder } from './records.ts';
 import { replayInvalidKeys } from './settle.ts';
@@ -31,8 +32,17 @@ export function checkDrained(s: Core): boolean {
   return true;
 }
 
+/** A new generation reveals a sweep, even to a node that has skipped its view or was down (P-8). */
+export function enterGeneration(s: Core, gen: number): void {
+  if (gen === s.gen) return;
+  const isHeir = s.installed === undefined && s.log.isEnabled;
+  if (s.gen !== 0 && !(isHeir && s.bugs['heir-skips-sweep'])) dropDeletedKeys(s);
+  s.gen = gen;
+  if (s.log.isEnabled) writeGeneration(s.log.beginChange(), gen);
+}
+
 /** D-5: makes every key without a value equal to one that was never written. */
-export function dropDeletedKeys(s: Core): void {
+function dropDeletedKeys(s: Core): void {
   const count = s.keys.dropDeleted();
   s.census[VALID] = (s.census[VALID] as number) - count;
   s.counters.sweeps++;

@@ -12,6 +12,7 @@ import { advanceTransfer, nextChunk, sendChunk } from '../state-transfer.ts';
 import type { GroupWrites } from './group-messages.ts';
 import type { Group } from './group-state.ts';
 import { adoptGroup, loadWrites } from './groups.ts';
+import { logValidation, logVersion } from './log-entries.ts';
 import { emitEvent } from './responses.ts';
 import type { Chunk, ChunkItem, ChunkRequest } from './messages.ts';
 import {
@@ -50,11 +51,17 @@ export function onTransferTimer(s: Core): void {
   requestChunk(s, installed, transfer);
 }
 
-function requestChunk(s: Core, installed: InstalledView, transfer: Transfer): void {
+/** The request waits for the log position `after`, so that a copy cannot outrun the local disk. */
+function requestChunk(
+  s: Core,
+  installed: InstalledView,
+  transfer: Transfer,
+  after = s.log.commit(s.out),
+): void {
   const sources = installed.view.full;
   const source = sources[transfer.attempts % sources.length] as NodeRef;
   const epoch = installed.view.epoch;
-  s.out.send(source.id, { kind: 'CHUNK_REQ', epoch, cursor: transfer.cursor }, 0);
+  s.out.send(source.id, { kind: 'CHUNK_REQ', epoch, cursor: transfer.cursor }, after);
   s.out.setTimer(TRANSFER_TIMER, s.config.timing.retransmitUs);
 }
 
@@ -78,7 +85,7 @@ export function onChunkRequest(
   });
   const groups = listGroups(open, chunk.items);
   const message: Chunk = { kind: 'CHUNK', epoch, ...chunk, ...(groups.length > 0 && { groups }) };
-  sendChunk<Chunk>(s.out, from.id, message);
+  sendChunk<Chunk>(s, from.id, message);
 }
 
 /** G-5: a chunk with a part of an open group also carries the whole group. */
@@ -100,6 +107,8 @@ export function onChunk(s: Core, installed: InstalledView, from: NodeRef, m: Chu
   const { transfer } = s;
   if (installed.full || transfer === undefined || transfer.done || m.cursor !== transfer.cursor)
     return;
+  // The next chunk may be in transit while this one is synced.
+  const after = s.log.commit(s.out);
   // No acknowledgement follows, so G-3 does not defer these groups.
   for (const group of m.groups ?? [])
     adoptGroup(
@@ -111,7 +120,7 @@ export function onChunk(s: Core, installed: InstalledView, from: NodeRef, m: Chu
   for (const item of m.items) merge(s, item);
   advanceTransfer(transfer, m);
   s.counters.chunksReceived++;
-  if (!m.done) return requestChunk(s, installed, transfer);
+  if (!m.done) return requestChunk(s, installed, transfer, after);
   s.out.cancelTimer(TRANSFER_TIMER);
   s.hints.caughtUp();
 }
@@ -122,6 +131,7 @@ function merge(s: Core, item: ChunkItem): void {
   if (order > 0) adopt(s, keyRecord, item);
   else if (order === 0 && item.valid && keyRecord.state !== 'V') {
     setState(s, keyRecord, 'V', undefined);
+    logValidation(s, keyRecord);
     emitEvent(s, 'validate', keyRecord);
     touch(s, keyRecord);
   }
@@ -133,6 +143,7 @@ function adopt(s: Core, rec: KeyRecord, item: ChunkItem): void {
   rec.rmw = item.rmw;
   rec.lastWriter = item.lastWriter;
   setState(s, rec, item.valid ? 'V' : 'I', undefined);
+  logVersion(s, rec);
   emitEvent(s, 'adopt', rec);
   touch(s, rec);
 }

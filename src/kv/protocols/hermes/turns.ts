@@ -126,5 +126,7 @@ function sendTurnMessage(
   { key }: KeyRecord,
   ts: Ts,
 ): void {
-  s.out.send(to, { kind, key, epoch: (s.installed as InstalledView).view.epoch, ts }, 0);
+  // A RELEASE must not overtake the ACK that carries its claim.
+  const after = s.log.commit(s.out);
+  s.out.send(to, { kind, key, epoch: (s.installed as InstalledView).view.epoch, ts }, after);
 }

@@ -3,7 +3,7 @@
  * + 1 opens when view e is known.
  */
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
-import { type View, includesRef, isMember, isSweep, listMemberIds } from '../membership.ts';
+import { type View, includesRef, isHeir, isMember, isSweep, listMemberIds } from '../membership.ts';
 import { type Acceptor, accept, openSlot, promise } from '../paxos/acceptor.ts';
 import { type Ballot, NO_BALLOT, compareBallots } from '../paxos/ballot.ts';
 import { newProposal, onAccepted, onPromise, pendingAcceptors } from '../paxos/proposer.ts';
@@ -67,8 +67,10 @@ export function learnView(step: MembershipStep, view: View): void {
   pruneGrants(s.grants, view, nowUs);
   out.cancelTimer(HOLD_TIMER);
   // Sweeps never stop adding views, so their log cannot wait for the next boot to be compacted.
-  if (s.sweep === undefined || view.epoch % MAX_RECORDS !== 0) persist(step);
-  else s.recordLsn = out.checkpoint([buildRecord(s)]);
+  const compacts =
+    s.sweep !== undefined && port.log === undefined && view.epoch % MAX_RECORDS === 0;
+  if (compacts) s.recordLsn = out.checkpoint([buildRecord(s)]);
+  else persist(step);
   if (out.quiet !== true) out.event({ type: 'chosen', detail: view });
   const isRemoved = !isMember(view, s.self) && (view.maxInc[s.self.id] ?? 0) >= s.self.inc;
   if (isRemoved) retire(step);
@@ -285,9 +287,10 @@ export function onNack(step: MembershipStep, from: NodeId, m: Nack): void {
   const { s } = step;
   const proposal = findProposal(step, m);
   if (proposal === undefined) return;
-  // An older build that has started during a sweep rejects its view, but the other acceptors can still choose it.
+  // An older build rejects the view of a sweep and a view with heirs, but the other acceptors can still choose it.
   if (m.why === 'invalid' && proposal.value !== null && isSweep(proposal.value))
     return reportRejection(step, from);
+  if (m.why === 'invalid' && proposal.value?.full.some((ref) => isHeir(s.chosen, ref))) return;
   if (m.why === 'behind') return sendTo(step, from, { kind: 'DECIDE', view: s.chosen });
   s.round = Math.max(s.round, m.promised.round);
   s.proposal = null;

@@ -9,6 +9,7 @@ import { admitNodes, admitReplacements } from './admission.ts';
 import { type Observer, findHeartbeat, isConnected } from './connectivity.ts';
 import { isAliveAs } from './detector.ts';
 import { type Assessment, assessMembers, hasCopy, retainMembers } from './eviction.ts';
+import { assumeHeirs, selectHeirs } from './heirs.ts';
 import { isRecordOutdated, listStaying, takeCensus } from './replicas.ts';
 import type { MembershipStep } from './state.ts';
 
@@ -26,13 +27,23 @@ export function chooseView(
   o: Observer,
   assessment: Assessment = assessMembers(o),
 ): View | undefined {
-  const { chosen } = o;
-  if (chosen.epoch === 0) return chooseFirst(o);
+  if (o.chosen.epoch === 0) return chooseFirst(o);
+  const heirs = selectHeirs(o, assessment);
+  if (heirs === undefined) return undefined;
+  if (heirs.length === 0) return chooseSuccessor(o.chosen, o, assessment);
+  const assumed = assumeHeirs(o, heirs);
+  return chooseSuccessor(o.chosen, assumed, assessMembers(assumed));
+}
+
+/** The observer may count heirs as members, although `chosen` does not have them yet. */
+function chooseSuccessor(chosen: View, o: Observer, assessment: Assessment): View | undefined {
   const retained = retainMembers(o, assessment);
   const full = sortById(retained.filter((ref) => hasCopy(o, ref)));
-  if (!full.some((ref) => chosen.full.includes(ref))) return undefined;
+  if (!full.some((ref) => o.chosen.full.includes(ref))) return undefined;
   if (!full.some((ref) => isFresh(o, ref))) return undefined;
-  const admitted = (assessment.lacksCopies ? admitReplacements : admitNodes)(o, retained);
+  // An heir may be in a crash loop, which would otherwise keep its replacement on probation.
+  const isUrgent = assessment.lacksCopies || o.chosen !== chosen;
+  const admitted = (isUrgent ? admitReplacements : admitNodes)(o, retained);
   const shadow = sortById([...retained.filter((ref) => !full.includes(ref)), ...admitted]);
   const isUnchanged = sameRefs(chosen.full, full) && sameRefs(chosen.shadow, shadow);
   return isUnchanged ? undefined : nextView(chosen, full, shadow, listStaying(o, assessment));

@@ -35,17 +35,24 @@ const slot = n;
 const flag = fc.boolean();
 const kind = <K extends string>(name: K) => fc.constant(name);
 const messages: readonly fc.Arbitrary<MembershipMessage>[] = [
-  fc.uniqueArray(id, { maxLength: 32 }).chain((hears) =>
-    fc.record({
-      kind: kind('HB'),
-      seq: n,
-      epoch: n,
-      hears: fc.constant(hears),
-      impaired: fc.subarray(hears),
-      join: flag,
-      caughtUp: flag,
-      leaving: flag,
-    }),
+  fc.uniqueArray(id, { minLength: 1, maxLength: 30 }).chain((hears) =>
+    fc.record(
+      {
+        kind: kind('HB'),
+        seq: n,
+        epoch: n,
+        hears: fc.constant(hears),
+        // A node that hears only itself has no impaired link.
+        impaired: fc.subarray(hears.length > 1 ? hears : []),
+        log: fc.constantFrom('durable', 'offered'),
+        join: flag,
+        caughtUp: flag,
+        leaving: flag,
+      },
+      {
+        requiredKeys: ['kind', 'seq', 'epoch', 'hears', 'impaired', 'join', 'caughtUp', 'leaving'],
+      },
+    ),
   ),
   fc.record({ kind: kind('HB_ACK'), to: ref, seq: n, grant: flag, leaseUs: n }),
   fc.record({ kind: kind('PREPARE'), slot, ballot }),

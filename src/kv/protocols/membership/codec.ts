@@ -55,21 +55,32 @@ const BEAT = struct<Pick<Heartbeat, 'seq' | 'epoch' | 'hears'>>({
   hears: IDS,
 });
 
-/** Older builds reject unknown fields and flags, so an impaired peer is encoded by listing its id a second time. */
+const LOG_STATES = [undefined, 'durable', 'offered'] as const;
+
+/**
+ * Older builds reject unknown fields and flags, so an impaired peer is encoded by listing its id a second time. The state of
+ * the log is the number of times that the sender's id is repeated at the start, which has no meaning for those builds.
+ */
 const HEARTBEAT: Codec<Heartbeat> = {
   write(w, m) {
-    BEAT.write(w, { ...m, hears: [...m.hears, ...m.impaired].slice(0, MAX_NODES) });
+    // In the largest cluster, only an offer may displace a peer.
+    const log = m.hears.length < MAX_NODES || m.log === 'offered' ? m.log : undefined;
+    const marks = Array<NodeId>(LOG_STATES.indexOf(log)).fill(m.hears[0] as NodeId);
+    BEAT.write(w, { ...m, hears: [...marks, ...m.hears, ...m.impaired].slice(0, MAX_NODES) });
     w.u8((m.join ? 1 : 0) | (m.caughtUp ? 2 : 0) | (m.leaving ? 4 : 0));
   },
   read(r) {
     const beat = BEAT.read(r);
     const flags = r.u8();
     if (flags > 7) r.failed = true;
+    const ids = beat.hears;
+    const marks = ids.length < 2 || ids[1] !== ids[0] ? 0 : ids[2] === ids[0] ? 2 : 1;
     return {
       kind: 'HB',
       ...beat,
-      hears: [...new Set(beat.hears)],
-      impaired: beat.hears.filter((id, i) => beat.hears.indexOf(id) < i),
+      hears: [...new Set(ids)],
+      impaired: ids.filter((id, i) => ids.indexOf(id) < i && i > marks),
+      ...(marks > 0 && { log: LOG_STATES[marks] }),
       join: (flags & 1) !== 0,
       caughtUp: (flags & 2) !== 0,
       leaving: (flags & 4) !== 0,

@@ -3,9 +3,12 @@
  * nodes that hold the data, so it is left unchosen where Paxos allows it (N19): a proposer may abandon a proposal or
  * wait for other promises.
  */
+import type { NodeRef } from '../../../base/operation.ts';
 import type { View } from '../membership.ts';
 import type { Proposal } from '../paxos/proposer.ts';
+import { createObserver } from './choose-view.ts';
 import { isAlive, isAliveAs } from './detector.ts';
+import { findHeir } from './heirs.ts';
 import type { MembershipStep } from './state.ts';
 
 /**
@@ -31,7 +34,10 @@ export function shouldAbandon(step: MembershipStep, { value, found }: Proposal<V
   return value !== null && (found ? shouldDeferPromise(step, value) : !hasLiveMember(step, value));
 }
 
-function hasLiveMember({ s, nowUs }: MembershipStep, { full }: View): boolean {
-  const { suspectUs } = s.config.timing;
-  return full.some((ref) => isAliveAs(s.detector, ref, nowUs, suspectUs));
+/** A member whose log is offered counts as alive, because its heir can replace it in a later view. */
+function hasLiveMember(step: MembershipStep, { full }: View): boolean {
+  const o = createObserver(step);
+  const isLive = (ref: NodeRef): boolean =>
+    isAliveAs(o.detector, ref, o.nowUs, o.timing.suspectUs) || findHeir(o, ref) !== undefined;
+  return full.some(isLive);
 }

@@ -5,9 +5,11 @@ import type { Acceptor } from '../paxos/acceptor.ts';
 import { backOff, knownIds, sendTo, propose, sendProposal } from './agreement.ts';
 import { trackNonMembers } from './admission.ts';
 import { chooseView, createObserver, findRecordUpdate } from './choose-view.ts';
-import { discountPause, recordHeartbeat, liveIds, isAlive } from './detector.ts';
+import { type Observer, isHeard } from './connectivity.ts';
+import { discountPause, recordHeartbeat, liveIds, isAlive, isAliveAs } from './detector.ts';
 import { shouldAbandon } from './dead-views.ts';
 import { type Assessment, assessMembers, listWithheld, trackEviction } from './eviction.ts';
+import { describeLog, mayHaveHeir } from './heirs.ts';
 import { chargeLinks, creditLink, listImpaired } from './link-quality.ts';
 import { holdUs, newLeaseRequest, onGrant, refKey } from './lease.ts';
 import type { Heartbeat, HeartbeatAck } from './messages.ts';
@@ -21,21 +23,29 @@ export const HEARTBEAT_TIMER = 'membership heartbeat';
 export function sendHeartbeats(step: MembershipStep): void {
   const { s, out, nowUs } = step;
   const { heartbeatUs, suspectUs } = s.config.timing;
+  const { log } = step.port;
+  // P-5: an incarnation that a view admits must be an owner of the log after any crash.
+  if (log !== undefined && log.durableLsn < log.ownerLsn) return;
   out.setTimer(HEARTBEAT_TIMER, heartbeatUs);
   const lateUs = nowUs - s.beatUs - heartbeatUs;
   if (lateUs > 0) discountPause(s.detector, lateUs, nowUs);
   chargeLinks(s.detector, s.config.timing, lateUs, nowUs);
   s.beatUs = nowUs;
   const intendsToStay = s.intent === 'member' && !s.lease.stopped;
+  const live = liveIds(s.detector, nowUs, suspectUs);
+  const impaired = isDiskSlow(step)
+    ? live.filter((id) => id !== s.self.id)
+    : listImpaired(s.detector, nowUs, suspectUs);
   const message: Heartbeat = {
     kind: 'HB',
     seq: newLeaseRequest(s.lease, nowUs),
     epoch: s.chosen.epoch,
-    hears: [...new Set([...liveIds(s.detector, nowUs, suspectUs), s.self.id])],
-    impaired: hasBug(s, 'ignore-slow-member') ? [] : listImpaired(s.detector, nowUs, suspectUs),
+    hears: [...new Set(log === undefined ? [...live, s.self.id] : [s.self.id, ...live])],
+    impaired: hasBug(s, 'ignore-slow-member') ? [] : impaired,
     join: intendsToStay && !isMember(s.chosen, s.self),
     caughtUp: s.caughtUp,
     leaving: !intendsToStay,
+    ...(log && { log: describeLog(log, s.self, s.chosen) }),
   };
   for (const id of knownIds(step)) if (id !== s.self.id) out.send(id, message, 0);
   onHeartbeat(step, s.self, message);
@@ -46,7 +56,34 @@ export function sendHeartbeats(step: MembershipStep): void {
   const assessment = assessMembers(observer);
   s.outdatedBeats = isRecordOutdated(observer, assessment) ? s.outdatedBeats + 1 : 0;
   checkWithheld(step, assessment);
+  checkAwaited(step, observer);
   if (s.acceptor !== null) considerProposal(step, s.acceptor, assessment);
+}
+
+/**
+ * A slow disk delays every update, although heartbeats continue. A sync is measured in heartbeats, so that a pause of the
+ * process does not count.
+ */
+function isDiskSlow({ s, nowUs, port: { log } }: MembershipStep): boolean {
+  if (log === undefined) return false;
+  const { heartbeatUs, leaseUs, stableUs } = s.config.timing;
+  if (log.lsn > log.durableLsn && ++log.stalledBeats * heartbeatUs > leaseUs)
+    log.slowUntilUs = nowUs + stableUs;
+  return nowUs < log.slowUntilUs;
+}
+
+/** P-10: names the nodes that a restarted cluster waits for, at growing intervals. */
+function checkAwaited({ s, out, port }: MembershipStep, o: Observer): void {
+  const { heartbeatUs, stableUs } = o.timing;
+  const periods = s.lease.seq / Math.ceil((2 * stableUs) / heartbeatUs);
+  if (port.log === undefined || periods < 1 || !Number.isInteger(Math.log2(periods))) return;
+  const full = s.chosen.full.map(({ id }) => id);
+  const isRunning = (ref: NodeRef): boolean => isAliveAs(o.detector, ref, o.nowUs, stableUs);
+  if (s.lost || s.chosen.full.some(isRunning) || full.length === 0) return;
+  const nodes = [...new Set([...full, ...s.acceptors])]
+    .filter((id) => !isHeard(o, id))
+    .toSorted((a, b) => a - b);
+  if (nodes.length > 0) out.event({ type: 'awaiting', detail: { nodes, view: s.chosen } });
 }
 
 /** Reports an eviction that V-3 has withheld for `stableUs`, because the writes wait although this node serves reads. */
@@ -124,14 +161,16 @@ function checkLeaseExpiry({ s, nowUs, out }: MembershipStep): void {
 }
 
 /**
- * Reports data loss if every full member of the latest view has restarted. Nothing is reported while a later view may
+ * Reports data loss if every full member of the latest view has restarted without its log. Nothing is reported while a later view may
  * exist, that is, while a peer knows one or this acceptor has accepted or is delaying one.
  */
-function checkDataLoss({ s, out, port }: MembershipStep): void {
+function checkDataLoss(step: MembershipStep): void {
+  const { s, out, port } = step;
   const { chosen, detector } = s;
   const isDataLost =
     chosen.epoch > 0 &&
     chosen.full.every((ref) => (detector.highestInc.get(ref.id) ?? 0) > ref.inc) &&
+    !chosen.full.some((ref) => mayHaveHeir(createObserver(step), ref)) &&
     [...detector.peers.values()].every((peer) => peer.last.epoch <= chosen.epoch) &&
     s.waiting === null &&
     (s.acceptor?.accepted ?? null) === null;

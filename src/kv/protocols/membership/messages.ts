@@ -25,6 +25,11 @@ export interface Heartbeat {
   readonly caughtUp: boolean;
   /** Whether the sender wants to be removed from the next view. */
   readonly leaving: boolean;
+  /**
+   * Present if the sender is durable, in which case it is the first node in `hears`. With `offered`, its log belongs to the
+   * member that has its id in the view of `epoch` (P-5).
+   */
+  readonly log?: 'durable' | 'offered' | undefined;
 }
 
 /** The response to a heartbeat. That of an acceptor may grant a lease of `leaseUs`, counted from the request (L-2). */
@@ -116,9 +121,12 @@ export type MembershipMessage =
 export function formatMembershipMessage(m: MembershipMessage): string {
   switch (m.kind) {
     case 'HB': {
-      const flags = [m.join && 'join', m.caughtUp && 'caught-up', m.leaving && 'leaving'].filter(
-        Boolean,
-      );
+      const flags = [
+        m.join && 'join',
+        m.caughtUp && 'caught-up',
+        m.leaving && 'leaving',
+        m.log === 'offered' && 'offers its log',
+      ].filter(Boolean);
       const impaired = m.impaired.length === 0 ? [] : ['impaired', ...m.impaired.map(nodeName)];
       const words = ['hears', ...m.hears.map(nodeName), ...impaired, ...flags];
       return `HB ${m.seq} epoch ${m.epoch} ${words.join(' ')}`;

@@ -10,20 +10,22 @@ export function formatNotice(event: ProtocolEvent): string | undefined {
 }
 
 export function isWarning({ type }: ProtocolEvent): boolean {
-  return type === 'eviction-withheld' || type.startsWith('sweep-');
+  return type === 'eviction-withheld' || type === 'awaiting' || type.startsWith('sweep-');
 }
 
 interface Detail {
   readonly self: NodeRef;
   readonly view: View;
   readonly promoted: boolean;
+  readonly inherits?: true;
   readonly agoUs: number;
   readonly nodes: readonly NodeId[];
   readonly replicas: readonly NodeId[];
 }
 
 const NOTICES: Readonly<Record<string, (detail: Detail) => string>> = {
-  install: ({ self, view, promoted }) => {
+  install: ({ self, view, promoted, inherits }) => {
+    if (inherits) return `${printView(view)}: recovered the data from the log`;
     if (isSweep(view)) return `${printView(view)}: freed the deleted keys`;
     const isShadow = view.shadow.some((ref) => ref.id === self.id);
     return `${printView(view)}${isShadow ? ': copying data' : promoted ? ': promoted to full member' : ''}`;
@@ -37,6 +39,8 @@ const NOTICES: Readonly<Record<string, (detail: Detail) => string>> = {
     `deleted keys cannot be freed without ${formatNodes(nodes)}: check for an older build, sweepBytes=0, a failing disk or a broken link`,
   'sweep-rejected': ({ nodes }) =>
     `${formatNodes(nodes)} rejects a sweep that is in progress: restart it with this build, or writes may wait indefinitely`,
+  awaiting: ({ nodes, view }) =>
+    `waiting for ${formatNodes(nodes)}: recovery needs a majority of the acceptors and a full member of ${printView(view)}`,
   serves: () => 'lease acquired: serving requests',
   lapse: ({ agoUs }) => `lease expired ${Math.round(agoUs / 1000)} ms ago: rejecting requests`,
   lost: ({ view }) => `LOST: every full member of ${printView(view)} has lost its data`,

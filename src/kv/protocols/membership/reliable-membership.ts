@@ -94,6 +94,8 @@ export const reliableMembership: Membership<
     deliverLocalMessages(step);
   },
 
+  listRecords: (s) => [buildRecord(s)],
+
   standing: (s, nowUs) => ({
     left: s.intent === 'left' && !isMember(s.chosen, s.self),
     leader: findLeader(s, nowUs),
@@ -184,6 +186,8 @@ function handle(step: MembershipStep, input: Input<MembershipMessage, Membership
       return;
     case 'durable':
       step.s.durableLsn = input.lsn;
+      // A durable node starts its heartbeats when it owns its log.
+      if (step.s.lease.seq === 0) sendHeartbeats(step);
       return;
     case 'admin':
       return onAdminCommand(step, input.id, input.command);

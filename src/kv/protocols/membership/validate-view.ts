@@ -4,7 +4,7 @@
  */
 import { nodeName } from '../../../base/node-name.ts';
 import type { NodeRef } from '../../../base/operation.ts';
-import { type View, includesRef, isMember, isSweep } from '../membership.ts';
+import { type View, includesRef, isHeir, isMember, isSweep } from '../membership.ts';
 
 /** Returns the reason why `next` is not a valid successor of `chosen`, if there is one. */
 export function validateView(chosen: View, next: View): string | undefined {
@@ -14,10 +14,10 @@ export function validateView(chosen: View, next: View): string | undefined {
   if (next.full.length === 0) return 'no full member';
   if (new Set(members.map((ref) => ref.id)).size !== members.length)
     return 'two members have the same id';
-  if (!first && !next.full.some((ref) => includesRef(chosen.full, ref)))
+  if (!first && !next.full.some((ref) => includesRef(chosen.full, ref) || isHeir(chosen, ref)))
     return 'no full member of the previous view remains, so all data would be lost';
   for (const ref of next.full)
-    if (!first && !isMember(chosen, ref))
+    if (!first && !isMember(chosen, ref) && !isHeir(chosen, ref))
       return `${nodeName(ref.id)} became a full member without having been a shadow`;
   for (const ref of next.shadow)
     if (includesRef(chosen.full, ref))
@@ -53,6 +53,10 @@ function validateMember(chosen: View, next: View, ref: NodeRef): string | undefi
       : `the generation of ${name} changed`;
   if (ref.inc <= (chosen.maxInc[ref.id] ?? 0))
     return `this incarnation of ${name} has already been in a view`;
+  if (includesRef(next.full, ref) && isHeir(chosen, ref))
+    return next.gen[ref.id] === chosen.gen[ref.id]
+      ? undefined
+      : `the heir of ${name} has another generation`;
   return next.gen[ref.id] === next.epoch
     ? undefined
     : `the generation of ${name} is not the epoch in which it joins`;

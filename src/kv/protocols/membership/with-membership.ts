@@ -2,6 +2,7 @@
  * The properties shared by protocols that use the reliable membership service: a combined message codec, the acceptor
  * log and the admin commands.
  */
+import { type DataRecord, withDataRecords } from '../data-log.ts';
 import { listMemberIds } from '../membership.ts';
 import { FIRST_FRAME } from '../message-codec.ts';
 import type { MessageCodec, Protocol } from '../protocol.ts';
@@ -19,11 +20,12 @@ type Shared<M> = Pick<
   Protocol<
     { readonly membership: MembershipState },
     M | MembershipMessage,
-    AcceptorRecord,
+    AcceptorRecord | DataRecord,
     MembershipCommand
   >,
   | 'messages'
   | 'records'
+  | 'dataFormat'
   | 'notice'
   | 'isWarning'
   | 'show'
@@ -56,7 +58,8 @@ export function withMembership<M extends { readonly kind: string }>(
         (frame < FIRST_MEMBERSHIP_KIND ? data : membershipMessages).decode(frame, r),
     },
     firstUrgentKind: FIRST_MEMBERSHIP_KIND,
-    records: acceptorRecords,
+    records: withDataRecords(acceptorRecords),
+    dataFormat: 2,
     notice: formatNotice,
     isWarning,
     show: (m) => (isData(m) ? show(m) : formatMembershipMessage(m)),

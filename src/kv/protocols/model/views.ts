@@ -7,6 +7,7 @@
  */
 import { nodeName } from '../../../base/node-name.ts';
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
+import type { DataLog } from '../data-log.ts';
 import { type View, firstView, printView } from '../membership.ts';
 import { nextView, sweepView } from '../next-view.ts';
 import type { ScriptedCommand } from '../scripted-membership.ts';
@@ -39,6 +40,7 @@ export interface NodeMembership {
   readonly epoch: number;
   /** Whether the node is a shadow replica that has finished copying the data. */
   readonly copied: boolean;
+  readonly log: DataLog;
   /** The node's progress in a sweep, if the protocol has sweeps. */
   readonly hold?: 'none' | 'draining' | 'drained';
 }
@@ -76,6 +78,7 @@ export function viewsEnvironment<S>(
       ...removals(e, bounds, members),
       ...restarts(e, bounds, members),
       ...joins(e, bounds, members),
+      ...heirs(e, bounds, options),
       ...promotions(e, options),
       ...sweeps(e, bounds, options),
     ],
@@ -187,6 +190,30 @@ function joins(e: ViewsState, bounds: Bounds, members: readonly NodeId[]): Views
   });
 }
 
+/**
+ * Returns the actions in which a restarted node replaces a full member whose log it offers. A view with several heirs needs
+ * no action of its own, because nodes may skip the views in between.
+ */
+function heirs<S>(e: ViewsState, bounds: Bounds, { inspect }: ViewsOptions<S>): ViewsChoice[] {
+  if (e.joins === bounds.restarts || bounds.options['durable'] !== true) return [];
+  const last = latestView(e);
+  return last.full.flatMap((member) => {
+    const heir = { id: member.id, inc: e.lives[member.id] as number };
+    if (heir.inc === member.inc) return [];
+    const full = last.full.map((ref) => (ref === member ? heir : ref));
+    const leaseStep = lease(heir.id, true);
+    const step: NodeStep = {
+      ...leaseStep,
+      name: `offers incarnation ${member.inc}, ${leaseStep.name}`,
+      when(state) {
+        const { log } = inspect(state as S);
+        return log.offers.includes(member.inc) && log.ownerLsn <= log.durableLsn;
+      },
+    };
+    return [choose({ ...e, joins: e.joins + 1 }, nextView(last, full, last.shadow), step)];
+  });
+}
+
 /** Returns the actions in which a shadow replica that has copied all data becomes a full member and gets a lease. */
 function promotions<S>(e: ViewsState, { inspect, promoteEarly }: ViewsOptions<S>): ViewsChoice[] {
   const last = latestView(e);
@@ -196,7 +223,10 @@ function promotions<S>(e: ViewsState, { inspect, promoteEarly }: ViewsOptions<S>
       const shadow = last.shadow.filter((other) => other !== ref);
       const view = nextView(last, sorted([...last.full, ref]), shadow);
       const leaseStep = lease(ref.id, true);
-      const hasCopied = (state: unknown): boolean => inspect(state as S).copied;
+      const hasCopied = (state: unknown): boolean => {
+        const { copied, log } = inspect(state as S);
+        return copied && log.copyLsn === 0;
+      };
       const step = promoteEarly
         ? leaseStep
         : { ...leaseStep, name: `copied, ${leaseStep.name}`, when: hasCopied };

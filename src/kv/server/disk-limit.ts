@@ -1,0 +1,62 @@
+/**
+ * Decides whether a replica's disk is too full to admit writes. All replicas log the same data, so without a limit their
+ * disks would fill together, and a failed write stops a replica.
+ */
+import { stat, statfs } from 'node:fs/promises';
+import { join } from 'node:path';
+import { NEW_LOG } from './file-log.ts';
+
+/** The space for the writes until the next check, for deletions and for a restart. A small disk reserves only a share. */
+const RESERVE_BYTES = 64 * 1024 * 1024;
+const MAX_RESERVE_SHARE = 0.1;
+const CHECK_MS = 100;
+/** Within this many reserves of the limit, the free space is also checked after every sync. */
+const NEAR_RESERVES = 4;
+
+export class DiskLimit {
+  /** Whether the free space, less a reserve, would not hold the next checkpoint. */
+  isExceeded = false;
+  /** Whether half of the reserve is gone, as when several replicas on one disk write their checkpoints at once. */
+  isExhausted = false;
+  readonly #dir: string;
+  readonly #countCheckpointBytes: () => number | undefined;
+  #timer: NodeJS.Timeout | undefined;
+  #isNear = false;
+  #isChecking = false;
+
+  /** There is no limit while `countCheckpointBytes` returns undefined. */
+  constructor(dir: string, countCheckpointBytes: () => number | undefined) {
+    this.#dir = dir;
+    this.#countCheckpointBytes = countCheckpointBytes;
+  }
+
+  async start(): Promise<void> {
+    this.#timer = setInterval(() => void this.#check(), CHECK_MS).unref();
+    await this.#check();
+  }
+
+  stop(): void {
+    clearInterval(this.#timer);
+  }
+
+  onSync(): void {
+    if (this.#isNear) void this.#check();
+  }
+
+  async #check(): Promise<void> {
+    const checkpointBytes = this.#countCheckpointBytes();
+    if (this.#isChecking || checkpointBytes === undefined) return;
+    this.#isChecking = true;
+    // A disk that fails is noticed by the next write to the log.
+    const disk = await statfs(this.#dir).catch(() => undefined);
+    const written = await stat(join(this.#dir, NEW_LOG)).catch(() => ({ size: 0 }));
+    this.#isChecking = false;
+    if (disk === undefined || disk.blocks === 0) return;
+    const freeBytes = disk.bavail * disk.bsize;
+    const reserveBytes = Math.min(RESERVE_BYTES, MAX_RESERVE_SHARE * disk.blocks * disk.bsize);
+    const spareBytes = freeBytes - reserveBytes - Math.max(0, checkpointBytes - written.size);
+    this.isExceeded = spareBytes < 0;
+    this.isExhausted = freeBytes < reserveBytes / 2;
+    this.#isNear = spareBytes < NEAR_RESERVES * reserveBytes;
+  }
+}

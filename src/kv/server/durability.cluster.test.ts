@@ -1,0 +1,138 @@
+/** Stops all real replicas of Hermes and CRAQ, and starts them again from their directories. */
+import { readFileSync, rmSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { extract } from 'tar';
+import { describe, expect, test } from 'vitest';
+import {
+  Connection,
+  eventually,
+  startReplicas,
+  status,
+  type TestReplica,
+  waitUntilServing,
+} from './replicas.case.ts';
+
+async function stopAll(nodes: readonly TestReplica[], signal: NodeJS.Signals): Promise<void> {
+  for (const node of nodes) node.kill(signal);
+  await Promise.all(nodes.map((node) => node.exited()));
+}
+
+async function startAll(nodes: readonly TestReplica[]): Promise<void> {
+  await Promise.all(nodes.map((node) => node.restart()));
+}
+
+/** Retries after errors, because a replica on a busy machine may lose its lease briefly. */
+async function ask({ port }: TestReplica, lines: readonly string[]): Promise<string[]> {
+  let responses: string[] = [];
+  await eventually(
+    async () => {
+      await using client = await Connection.open(port);
+      responses = await Promise.all(lines.map((line) => client.command(line)));
+      return !responses.some((response) => response.startsWith('-'));
+    },
+    () => responses.join(' '),
+  );
+  return responses;
+}
+
+/** Writes a few keys in turn until the replica dies, and records the highest acknowledged value of each. */
+async function writeUntilCrash(
+  node: TestReplica,
+  acknowledged: Map<string, number>,
+): Promise<void> {
+  await using client = await Connection.open(node.port);
+  const keys = Array.from({ length: 8 }, (_, i) => `${node.name}:${i}`);
+  for (let value = 1; !client.socket.destroyed; value++)
+    await Promise.allSettled(
+      keys.map(async (key) => {
+        if ((await client.command(`SET ${key} ${value}`)) === 'OK') acknowledged.set(key, value);
+      }),
+    );
+}
+
+describe.each(['hermes', 'craq'])('%s', (protocol) => {
+  const start = (count: number, ...flags: string[]) =>
+    startReplicas(count, ['--protocol', protocol, ...flags]);
+
+  test('keeps every acknowledged write when all crash after checkpoints, and a majority returns', async () => {
+    await using cluster = await start(3, '--option', 'checkpointBytes=4096');
+    const { nodes } = cluster;
+    const acknowledged = new Map<string, number>();
+    const writers = nodes.map((node) => writeUntilCrash(node, acknowledged));
+    const log = join((nodes[0] as TestReplica).data, 'log');
+    for (let checkpoints = 0; checkpoints < 3; checkpoints++) {
+      const { ino } = statSync(log);
+      await eventually(async () => statSync(log).ino !== ino);
+    }
+    await stopAll(nodes, 'SIGKILL');
+    await Promise.all(writers);
+    expect(acknowledged.size).toBeGreaterThan(0);
+    const reads = Array.from(acknowledged.keys(), (key) => `GET ${key}`);
+    for (const returning of [nodes.slice(1), nodes.slice(0, 1)]) {
+      await startAll(returning);
+      for (const node of returning) {
+        const values = await ask(node, reads);
+        const lost = [...acknowledged].filter(([, value], i) => !(Number(values[i]) >= value));
+        expect(lost).toEqual([]);
+      }
+    }
+  }, 60_000);
+
+  test('is durable with a single replica', async () => {
+    await using cluster = await start(1);
+    const node = cluster.nodes[0] as TestReplica;
+    for (const [i, signal] of (['SIGTERM', 'SIGKILL'] as const).entries()) {
+      await ask(node, [`SET k ${i}`]);
+      await stopAll([node], signal);
+      await node.restart();
+      expect(await ask(node, ['GET k'])).toEqual([String(i)]);
+    }
+    expect(node.stderr()).not.toContain('only in memory');
+  }, 60_000);
+
+  test('warns at its start that durable=false loses the data', async () => {
+    await using cluster = await start(1, '--option', 'durable=false');
+    const node = cluster.nodes[0] as TestReplica;
+    await stopAll([node], 'SIGTERM');
+    expect(node.stderr()).toContain('the data is only in memory');
+    await node.restart();
+    await eventually(async () => (await status(node)).state === 'lost');
+  }, 60_000);
+
+  /** Returns three replicas that run on the directories in an archive. */
+  async function startStored(archive: string) {
+    const cluster = await start(3);
+    await stopAll(cluster.nodes, 'SIGKILL');
+    for (const { data } of cluster.nodes) rmSync(data, { recursive: true });
+    await extract({
+      file: join(import.meta.dirname, `stored/${archive}.tar.gz`),
+      cwd: dirname((cluster.nodes[0] as TestReplica).data),
+      filter: (path) => path.startsWith(`${protocol}/`),
+      strip: 1,
+    });
+    return cluster;
+  }
+
+  // The replicas of ab916fc2 wrote these directories, which hold the votes and no data.
+  test('opens directories of format 1, and reports their data as lost', async () => {
+    await using cluster = await startStored('format-1');
+    await startAll(cluster.nodes);
+    for (const node of cluster.nodes) {
+      await eventually(async () => (await status(node)).state === 'lost', node.stderr);
+      expect(await status(node)).toMatchObject({ vote: 'yes' });
+      expect(readFileSync(join(node.data, 'incarnation'), 'utf8')).toContain(`${protocol}/2`);
+    }
+  }, 60_000);
+
+  // Each log has a checkpoint, and then pipelined writes, updates and a deletion.
+  test('opens directories of format 2', async () => {
+    await using cluster = await startStored('format-2');
+    await startAll(cluster.nodes);
+    for (const node of cluster.nodes) {
+      await waitUntilServing(node);
+      const reads = ['GET early', 'GET a', 'GET b', 'GET counter', 'LRANGE list 0 -1', 'GET gone'];
+      expect((await ask(node, reads)).join()).toBe('checkpointed,1,2,300,[x y],nil');
+      expect(await ask(node, ['DBSIZE'])).toEqual([':5']);
+    }
+  }, 60_000);
+});
