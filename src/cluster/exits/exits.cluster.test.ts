@@ -6,6 +6,8 @@ import { start } from '../../cli/start.case.ts';
 import { testDirectory } from '../../history/directory.case.ts';
 import { usePrivateStateDirectory } from '../lab.case.ts';
 import { changeMembers } from '../member-faults.case.ts';
+import { NETNS } from '../netns/addresses.ts';
+import { findTool } from '../netns/tool.ts';
 
 const state = usePrivateStateDirectory();
 afterAll(() => state.remove());
@@ -38,7 +40,12 @@ test('a node that only listens and handles the errors of a network survives a di
 
 test('without a working Perl, its exit makes the run unknown', async () => {
   const tools = testDirectory();
-  writeFileSync(join(tools, 'perl'), '#!/bin/sh\nexit 127\n', { mode: 0o755 });
+  // Perl fails only on n2. If n1 aborted its socket too, its reset could arrive first.
+  const script = `#!/bin/sh
+    input=$(cat)
+    case "$input" in "src ${NETNS.node('n2')}:"*) exit 127;; esac
+    echo "$input" | ${findTool('perl')} "$@"`;
+  writeFileSync(join(tools, 'perl'), script, { mode: 0o755 });
   vi.stubEnv('PATH', `${tools}:${process.env['PATH']}`);
   onTestFinished(() => void vi.unstubAllEnvs());
   expect(await changeMembers(dir, ['handles-resets'], DISCONNECT)).toMatchObject({
@@ -105,7 +112,7 @@ test.each([
 test.each([
   ["throw new Error('bad checksum')", 0, /valid(?!.*weak)[^]*exited after its files were damaged/],
   ["process.kill(process.pid, 'SIGSEGV')", 1, /exited unexpectedly on SIGSEGV/],
-])('`%s` after file damage gives the exit code %i', async (exit, expected, summary) => {
+])('`%s` after file damage gives the exit code %i (nightly)', async (exit, expected, summary) => {
   const prelude = `{
     const fs = require('node:fs');
     const [file, text] = [process.env.DATA + '/data', 'x'.repeat(4096)];
