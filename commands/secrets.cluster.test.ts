@@ -1,4 +1,4 @@
-/** Checks that a run stores no secret of the environment, even if it is killed, and that only its owner can read it. */
+/** Checks that a run stores no secret, even if it is killed, and that only its owner can read it. */
 import {
   chownSync,
   existsSync,
@@ -38,7 +38,10 @@ writeFileSync(
   const { PORT, DB_PASSWORD, BILLING, QUEUE_URL } = process.env;
   console.log(import.meta.filename, DB_PASSWORD, BILLING, QUEUE_URL, 'MadeUp4File');
   console.log('password: MadeUp5Yaml');
-  createServer((_, response) => response.end('0')).listen(PORT, '127.0.0.1');`,
+  console.log('issued MadeUp6Session');
+  createServer(({ method }, response) =>
+    response.end(method === 'GET' ? '0' : '{"token":"MadeUp6Session"}'),
+  ).listen(PORT, '127.0.0.1');`,
 );
 
 function fuzz(name: string, assertion: string) {
@@ -80,12 +83,16 @@ test('the logs and reports of a run have masks, and its paths are intact', async
 
 test('a run that is killed has stored no secret', async () => {
   const { store, child, ended } = fuzz('killed', 'state <= ok.length');
-  const log = join(store, 'latest/nodes/api.log');
+  const history = join(store, 'latest/history.jsonl');
   await expect
-    .poll(() => existsSync(log) && readFileSync(log, 'utf8'), { timeout: 30_000 })
-    .toContain('password');
+    .poll(() => existsSync(history) && readFileSync(history, 'utf8'), { timeout: 30_000 })
+    .toContain('"token"');
   child.kill('SIGKILL');
   await ended;
   await expect.poll(listClusters, { timeout: 30_000 }).toEqual([]);
+  // The server logged this token before a client received it, so the supervisor masks it as it exits.
+  await expect
+    .poll(() => readFileSync(join(store, 'latest/nodes/api.log'), 'utf8'), { timeout: 30_000 })
+    .toContain('issued ***');
   expectPrivate(store);
 });

@@ -221,3 +221,16 @@ test('keeps the opaque values that are part of a path, a version or a command', 
   const text = `/builds/${build}/app/main.js 1.2+${commit} shop:${image} redis://reader@cache`;
   expect(redactLog(text)).toBe(text);
 });
+
+test.each([
+  ['/var/lib/%ql/data ./%.conf node_modules/%/index.js', undefined],
+  ['image %:16.4, library/%:latest', undefined],
+  ['%://db:5432/%', undefined],
+  ['mysql -p% --host db', 'mysql -p*** --host db'],
+  ['login as admin/% failed', 'login as admin/*** failed'],
+  ['redis://%@db/0 redis://:%@db/0', 'redis://***@db/0 redis://:***@db/0'],
+  ['/root/.pgpass:db:5432:app:%', '/root/.pgpass:db:5432:app:***'],
+])('a password that is a word stays only in paths and images: %s', (line, shown = line) => {
+  rememberSecrets({ DB_PASSWORD: 'walrus' });
+  expect(redactLog(line.replaceAll('%', 'walrus'))).toBe(shown.replaceAll('%', 'walrus'));
+});

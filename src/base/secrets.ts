@@ -53,6 +53,10 @@ const PLACEHOLDER =
   /^(?:true|false|none|null|undefined|\*{3}\d*|\$\{.*|\$[a-z_]+|\.{0,2}(?:\/[\w.-]{1,20})+)$/i;
 /** Words and numbers such as `postgres` or `expired` occur in other text too. */
 const ORDINARY_VALUE = /^(?:[a-z]{1,11}|\d{1,7}|.{0,5})$/i;
+/** Matches at a position in a path. The credentials of a URL also follow a slash, but end with `@`. */
+const IN_PATH =
+  /(?<=(?<!\w)\/(?:[\w./-]|:\d+\/){0,255})(?![^\s/]{0,255}@)|(?<=\/[\w.-]{0,64})[\w.-]{1,64}\//y;
+const IN_SCHEME_OR_IMAGE = /[\w-]{1,64}:(?:\/\/|v?\d|latest)/y;
 /** The start of `NAME=value`, of a string member in a printed object, or of `name: value` in YAML. */
 const ASSIGNED_NAME =
   /(?<![\w-])([\w-]+)(?:=(?!>)|\\?["']? ?(?::|=>?) ?(?=\\?["'])|(: )(?=[^\s[{<]))/g;
@@ -71,6 +75,7 @@ const AUTHORIZATION =
 const knownSecrets = new Set<string>();
 /** The credentials that clients have exchanged, by their longest word. A run may create thousands of sessions. */
 const credentials = new Map<string, Set<string>>();
+const followers = new Set<(form: string) => void>();
 /** The opaque values of the environment. Some are no secrets, so they are masked only in logs and reports. */
 const opaqueValues = new Set<string>();
 /** The opaque values and the users of URLs in the paths, images, versions and commands that hermes shows. */
@@ -259,10 +264,23 @@ export function rememberCredentials(value: unknown, ownPrefix?: string, name = '
 function rememberCredential(name: string, value: string, ownPrefix: string | undefined): void {
   for (const secret of splitCredential(name, value))
     if (secret.length >= MIN_CREDENTIAL_LENGTH && !(ownPrefix && secret.startsWith(ownPrefix)))
-      for (const form of listForms(secret)) {
-        const [word = ''] = (form.match(WORD) ?? []).toSorted((a, b) => b.length - a.length);
-        getOrCreate(credentials, word, () => new Set()).add(form);
-      }
+      listForms(secret).forEach(addCredential);
+}
+
+/** Remembers one form of a credential, such as `followCredentials` reports in another process. */
+export function addCredential(form: string): void {
+  const [word = ''] = (form.match(WORD) ?? []).toSorted((a, b) => b.length - a.length);
+  const forms = getOrCreate(credentials, word, () => new Set());
+  if (forms.has(form)) return;
+  forms.add(form);
+  for (const follower of followers) follower(form);
+}
+
+/** Reports each known credential, and each later one until the returned function is called. */
+export function followCredentials(follower: (form: string) => void): () => void {
+  for (const forms of credentials.values()) for (const form of forms) follower(form);
+  followers.add(follower);
+  return () => followers.delete(follower);
 }
 
 export type SecretLists = Readonly<Record<keyof typeof SHARED_SETS, readonly string[]>>;
@@ -303,11 +321,20 @@ function replaceSecrets(text: string, mask: (secret: string, next: string) => st
     found.length === 0
       ? text
       : text.replaceAll(new RegExp(sources.join('|'), 'g'), (secret, at: number) =>
-          mask(secret, text.charAt(at + secret.length)),
+          isCoincidence(secret, text, at) ? secret : mask(secret, text.charAt(at + secret.length)),
         );
   return masked.replaceAll(URL_PASSWORD, (match, prefix: string, password: string) =>
     /^\*{3}\d*$/.test(password) ? match : prefix + mask(password, ''),
   );
+}
+
+/** A mask in `/var/lib/postgresql` would damage the path, and would reveal that the password is `postgres`. */
+function isCoincidence(secret: string, text: string, at: number): boolean {
+  if (!ORDINARY_VALUE.test(secret)) return false;
+  return [IN_PATH, IN_SCHEME_OR_IMAGE].some((pattern) => {
+    pattern.lastIndex = at;
+    return pattern.test(text);
+  });
 }
 
 /** A digit that follows the secret must not become part of its number. */

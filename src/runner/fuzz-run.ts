@@ -1,11 +1,12 @@
 /** Runs one seed from its plan to its verdict. */
 import { dirname, resolve } from 'node:path';
+import { redactLogs } from '../history/log-files.ts';
 import { createRun, type RunDirectory } from '../history/store.ts';
 import { writeAtomically } from '../history/write-atomically.ts';
 import { recordRun } from './run/record-run.ts';
 import { LogWatcher } from './run/log-times.ts';
 import { explainStartError } from './run/start-hints.ts';
-import { redactLogs, rejectMaskedPatterns, truncateLogs } from './run/run-logs.ts';
+import { rejectMaskedPatterns, truncateLogs } from './run/run-logs.ts';
 import { formatGroups } from '../nemesis/groups.ts';
 import { makePlan } from './plan/make-plan.ts';
 import type { Plan } from './plan/plan.ts';

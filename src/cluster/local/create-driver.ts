@@ -5,7 +5,7 @@
 import { extname } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
-import { exportSecrets } from '../../base/secrets.ts';
+import { exportSecrets, followCredentials } from '../../base/secrets.ts';
 import { createRemote, Rpc } from '../control/rpc.ts';
 import type { Driver, DriverConfig, DriverEvent, Emit, MemberSpec } from '../driver.ts';
 import { currentPrivilege, unshareCommand } from '../netns/unshare.ts';
@@ -67,6 +67,7 @@ export default async function createDriver(
     forward: ownNetwork ? forwardBySocket : undefined,
     async create(members: readonly MemberSpec[]) {
       await remote.importSecrets(exportSecrets());
+      followCredentials((form) => void remote.addCredential(form).catch(() => {}));
       for (const { ports } of members) clientPorts.add(ports[0]);
       return remote.create(members);
     },

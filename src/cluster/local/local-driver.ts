@@ -4,7 +4,7 @@ import { rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import type { NodeName } from '../../base/operation.ts';
-import { importSecrets } from '../../base/secrets.ts';
+import { addCredential, importSecrets } from '../../base/secrets.ts';
 import type { DiskRequest, DiskResult } from '../../nemesis/disk-requests.ts';
 import type { Counters } from '../../nemesis/fault-site.ts';
 import type { ClockErrors } from '../clock/clock-errors.ts';
@@ -31,6 +31,7 @@ export class LocalDriver extends Machine {
   readonly proxy: LinkProxy | undefined;
   /** A driver in its own namespaces is a separate process, which stores the logs. */
   readonly importSecrets = importSecrets;
+  readonly addCredential = addCredential;
   readonly #config: DriverConfig;
   readonly #placements = new Map<NodeName, Placement>();
   readonly #disks = new Map<NodeName, NodeDisk>();

@@ -1,20 +1,28 @@
 /**
- * The entry point of a supervisor. The first line of stdin is a `SupervisorConfig`. When stdin closes, the parent
- * process is gone, so the supervisor cleans up and exits unless the cluster was detached. It prints one line on stdout
- * to report that it is listening, or why it failed.
+ * The entry point of a supervisor. The first line of stdin is a `SupervisorConfig`, and each further one is a
+ * credential to mask in the logs. When stdin closes, the parent process is gone, so the supervisor cleans up and exits
+ * unless the cluster was detached. It prints one line on stdout to report that it is listening, or why it failed.
  */
 import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { extname } from 'node:path';
 import { createInterface } from 'node:readline';
-import { importSecrets } from '../../base/secrets.ts';
+import { addCredential, importSecrets } from '../../base/secrets.ts';
+import { redactLogs } from '../../history/log-files.ts';
 import type { CreateDriver } from '../driver.ts';
 import { Supervisor } from './supervisor.ts';
 import type { SupervisorConfig } from './supervisor-config.ts';
 
 const lines = createInterface({ input: process.stdin });
 const closed = once(lines, 'close');
-lines.once('line', (line) => void main(JSON.parse(line) as SupervisorConfig));
+let hasCredentials = false;
+lines.once('line', (config) => {
+  lines.on('line', (credential) => {
+    hasCredentials = true;
+    addCredential(JSON.parse(credential) as string);
+  });
+  void main(JSON.parse(config) as SupervisorConfig);
+});
 process.stdout.on('error', () => {});
 
 async function main(config: SupervisorConfig): Promise<void> {
@@ -32,8 +40,15 @@ async function main(config: SupervisorConfig): Promise<void> {
     process.exit(1);
   }
   const supervisor: Supervisor = new Supervisor(config, driver);
+  const stop = async (): Promise<void> => {
+    // A server may log a credential before a client learns it. A parent that has stopped the cluster masks those lines itself.
+    const masksLogs = hasCredentials && !supervisor.isStopping;
+    await supervisor.stop();
+    if (masksLogs) await redactLogs(config.logDir);
+  };
+  let stopped: Promise<void> | undefined;
   const exitWith = (code: number) => (): void =>
-    void supervisor.stop().then(
+    void (stopped ??= stop()).then(
       () => process.exit(code),
       // Rethrowing would trigger the `uncaughtException` handler, which stops the supervisor again and loops forever.
       (error: Error) => {

@@ -7,6 +7,7 @@ import { extname } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { followCredentials } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
 import { makeDirectory } from '../../history/make-directory.ts';
 import { Rpc } from '../control/rpc.ts';
@@ -115,6 +116,8 @@ export async function startSupervisor(config: SupervisorConfig): Promise<OwnedSu
   closeSync(log);
   child.stdin?.on('error', () => {});
   child.stdin?.write(`${JSON.stringify(config)}\n`);
+  const unfollow = followCredentials((form) => child.stdin?.write(`${JSON.stringify(form)}\n`));
+  child.stdin?.once('close', unfollow);
   const gone = once(child, 'exit').then(
     ([code, signal]) => (code === 0 ? '' : ` (${signal ?? `code ${code}`})`),
     ({ message }: Error) => ` (${message})`,

@@ -158,6 +158,10 @@ export class Supervisor {
     await once(this.#server.listen(FILES.control(this.#config.dir)), 'listening');
   }
 
+  get isStopping(): boolean {
+    return this.#stopping.signal.aborted;
+  }
+
   /** Stops the cluster, removes its directory and returns whatever could not be removed. This is idempotent. */
   stop(): Promise<readonly string[]> {
     return (this.#stopped ??= this.#stop());

@@ -14,7 +14,8 @@ import type { History } from '../../history/event.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { LogTime } from './log-times.ts';
 import { findPanic } from './panics.ts';
-import { nodeLogs, readLines } from './run-logs.ts';
+import { readLines } from '../../history/log-files.ts';
+import { nodeLogs } from './run-logs.ts';
 
 export interface LogExcerpt {
   readonly focus: { readonly name: string; readonly timeNs: number };

@@ -17,7 +17,8 @@ import type { Plan } from '../plan/plan.ts';
 import { readLogExcerpt } from './log-excerpt.ts';
 import { LogWatcher } from './log-times.ts';
 import { DEFAULT_PANIC_PATTERNS } from '../../cluster/exits/failure-reports.ts';
-import { findPanics, redactLogs } from './run-logs.ts';
+import { redactLogs } from '../../history/log-files.ts';
+import { findPanics } from './run-logs.ts';
 
 const root = testDirectory();
 let directory: RunDirectory;

@@ -6,9 +6,10 @@
 import { createReadStream, statSync } from 'node:fs';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import type { NodeName } from '../../base/operation.ts';
+import { NEWLINE } from '../../history/columnar/characters.ts';
 import type { RunDirectory } from '../../history/store.ts';
 import { writeAtomically } from '../../history/write-atomically.ts';
-import { NEWLINE, nodeLogs } from './run-logs.ts';
+import { nodeLogs } from './run-logs.ts';
 
 /**
  * A line of `log-times.jsonl`: at `time`, in nanoseconds on the run's clock, the node's log had grown to `lines` lines.

@@ -1,5 +1,5 @@
-/** Reads and cleans the logs of a run's nodes. They are streamed, because a long run can write gigabytes. */
-import { createReadStream, readdirSync, truncateSync } from 'node:fs';
+/** Finds the panics and the last errors in the logs of a run's nodes. */
+import { truncateSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import type { NodeName } from '../../base/operation.ts';
 import { MASK, redact, redactLog } from '../../base/secrets.ts';
@@ -7,12 +7,11 @@ import { UserError } from '../../base/user-error.ts';
 import { compilePatterns } from '../../checkers/analyze/log-patterns.ts';
 import { DEFAULT_PANIC_PATTERNS, FATAL_PATTERNS } from '../../cluster/exits/failure-reports.ts';
 import { lastLines, toPlainText } from '../../cluster/local/node-process.ts';
-import { writeAtomically } from '../../history/write-atomically.ts';
+import { listLogs, redactedLines } from '../../history/log-files.ts';
 import type { PlanContext } from '../plan/plan-context.ts';
 import type { Plan } from '../plan/plan.ts';
 import { findPanic, type Panic, type PanicExcuses } from './panics.ts';
 
-export const NEWLINE = 0x0a;
 /** The output of the `--client` programs is stored beside the nodes' logs. */
 const CLIENT_LOG = 'clients.log';
 const TAIL_LINES = 5;
@@ -85,66 +84,11 @@ export function rejectMaskedPatterns(patterns: readonly string[] = []): void {
   );
 }
 
-/** Rewrites the logs in which a server or a client program has printed a secret. */
-export async function redactLogs(directory: string): Promise<void> {
-  for (const name of listLogs(directory)) {
-    const file = join(directory, name);
-    if (await hasSecret(file))
-      await writeAtomically(
-        file,
-        redactedLines(file, (line) => `${line}\n`),
-      );
-  }
-}
-
-async function hasSecret(file: string): Promise<boolean> {
-  for await (const line of readLines(file)) if (redactLog(line) !== line) return true;
-  return false;
-}
-
-async function* redactedLines(
-  file: string,
-  format: (line: string) => string,
-): AsyncGenerator<string> {
-  for await (const line of readLines(file)) yield format(redactLog(line));
-}
-
-/**
- * Yields the lines of a file after the first `skip`. Only a newline ends a line. `readline` also splits at a carriage
- * return, so its line numbers would differ from those in `log-times.jsonl`.
- */
-export async function* readLines(file: string, skip = 0): AsyncGenerator<string> {
-  let parts: Buffer[] = [];
-  let line = 0;
-  for await (const chunk of createReadStream(file) as AsyncIterable<Buffer>) {
-    let start = 0;
-    for (let end; (end = chunk.indexOf(NEWLINE, start)) >= 0; start = end + 1) {
-      if (line++ < skip) continue;
-      if (parts.length === 0) yield chunk.toString('utf8', start, end);
-      else yield Buffer.concat([...parts, chunk.subarray(start, end)]).toString();
-      parts = [];
-    }
-    if (line >= skip && start < chunk.length) parts.push(chunk.subarray(start));
-  }
-  if (parts.length > 0) yield Buffer.concat(parts).toString();
-}
-
 /** Returns the name and the log file of each node. A node can have any name. */
 export function nodeLogs(directory: string): (readonly [node: NodeName, file: string])[] {
   return listLogs(directory)
     .filter((name) => name !== CLIENT_LOG)
     .map((name) => [basename(name, '.log'), join(directory, name)]);
-}
-
-/** Symbolic links are skipped, because a link in an imported run could put any local file into its report. */
-function listLogs(directory: string): string[] {
-  try {
-    return readdirSync(directory, { withFileTypes: true })
-      .flatMap((entry) => (entry.isFile() && entry.name.endsWith('.log') ? entry.name : []))
-      .toSorted();
-  } catch {
-    return [];
-  }
 }
 
 /** Empties the logs of an abandoned start, whose errors must not count as panics of the run. */
