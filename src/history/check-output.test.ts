@@ -46,7 +46,10 @@ test.each([
   ['dot', 'digraph services {}'],
   ['jsonl', '{"process":0,"type":"invoke","f":"read"}\n'],
   ['edn', '{:index 0, :time 5, :type :invoke, :process 0, :f :read}\n'],
+  ['jsonl', '{"name":"shop","index":1}\n'],
+  ['edn', '{:index 0, :time 5, :type :info, :process :nemesis, :f :start}\n'],
   ['elle', '[{"name":"shop"}]'],
+  ['elle', '[\n{"name":"shop","index":1}\n]'],
 ] as const)("the user's own file in the format of %s is rejected", (kind, content) => {
   expect(() => checkOutput(write('mine', content), kind)).toThrow(
     /mine already exists and is not /,

@@ -19,9 +19,9 @@ const OUTPUTS = {
   trace: ['a trace of hermes', /^\n*\{(?=.*"type":").*"at":\d/],
   // A power loss may leave a part of the lock, or zeros.
   lock: ['the lock of a replica', /^(?:\d+ \w+\n|[\d \0]*)$/],
-  jsonl: ['a history that hermes wrote as JSON Lines', /^\{(?:"hermes":\d|.*"index":\d)/],
-  edn: ['a history that hermes wrote as EDN', /^\{(?::process .*:index \d+\}|.*:process :nemesis)/],
-  elle: ['a history that hermes wrote for Elle', /^\[(?:\]\n$|\n\{.*"index":\d)/],
+  jsonl: ['a history that hermes wrote as JSON Lines', /^\{.*"hermes":\d/],
+  edn: ['a history that hermes wrote as EDN', /^\{:process \S+, :type .*:index \d+\}/],
+  elle: ['a history that hermes wrote for Elle', /^\[(?:\]\n$|\n\{(?=.*"process":).*"index":\d)/],
 } as const;
 
 export type OutputKind = keyof typeof OUTPUTS;

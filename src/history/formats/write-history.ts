@@ -116,7 +116,11 @@ function exportFields(event: HistoryEvent, hasKeys: boolean) {
 }
 
 function ednLine(event: HistoryEvent | NemesisEvent, hasKeys: boolean): string {
-  if (isNemesisEvent(event)) return edn(withKeywords(event));
+  if (isNemesisEvent(event)) {
+    // `checkOutput` tells these files from Jepsen's own by the order of the fields.
+    const { process, type, index, ...details } = event;
+    return edn(withKeywords({ process, type, ...details, index }));
+  }
   const { process, type, f, value, result, observed, ...rest } = exportFields(event, hasKeys);
   return edn({
     process: typeof process === 'number' ? process : keyword(process),
