@@ -198,8 +198,11 @@ function mergeSimulated(
   const sums = new SimulatedSums();
   const batches = parts.map(({ document }) => document).filter(isSimulated);
   if (batches.length === 0) return undefined;
-  for (const { results, totals, bitten } of batches)
-    sums.takeAll({ seeds: results, totals, bitten });
+  for (const { results, totals, bitten } of batches) {
+    // The shards of older versions do not count their updates, so the operations stand in for them.
+    const updates = Object.hasOwn(totals, 'updates') ? totals.updates : totals.operations;
+    sums.takeAll({ seeds: results, totals: { ...totals, updates }, bitten });
+  }
   const wallMs = batches.reduce((sum, { totals }) => sum + totals.wallMs, 0);
   const coreMs = batches.reduce((sum, { totals }) => sum + totals.wallMs * totals.workers, 0);
   return {
