@@ -28,13 +28,13 @@ function replicas(): string[] {
 }
 
 /** Waits until the run with this seed has recorded some operations. */
-async function untilRunning(seed: number): Promise<void> {
+async function untilRunning(seed: number, bytes = 10_000): Promise<void> {
   const runs = join(store, 'rmw');
   const recorded = (): number => {
     const run = readdirSync(runs).find((name) => name.endsWith(`Z-${seed}`));
     return statSync(join(runs, run ?? 'missing', 'history.jsonl')).size;
   };
-  await expect.poll(recorded, { timeout: 60_000 }).toBeGreaterThan(10_000);
+  await expect.poll(recorded, { timeout: 60_000 }).toBeGreaterThan(bytes);
 }
 
 /**
@@ -298,8 +298,16 @@ describe('a run on an existing cluster', () => {
 
 describe('signals', () => {
   test('checks the partial history and cleans up after one Ctrl-C', async () => {
-    const { child, ended } = fuzz('--nodes', '3', '--seed', '21', '--json');
-    await untilRunning(21);
+    const { child, ended } = fuzz(
+      '--nodes',
+      '3',
+      '--seed',
+      '21',
+      '--allow-missing-faults',
+      '--json',
+    );
+    // A pass needs 20 updates, whereas the first partition or kill may still be far away.
+    await untilRunning(21, 40_000);
     child.kill('SIGINT');
     const { code, stdout } = await ended;
     expect(JSON.parse(stdout)).toMatchObject({ valid: true, interrupted: true, left: [] });
