@@ -20,6 +20,8 @@ const predicate: Workload<State> = {
   needs: ['txn', 'predicate'],
   checks: ['elle'],
   model: 'rw-register',
+  // The final reads select by value, whereas the check of final values needs a read of each row.
+  header: { repeatsFinalReads: false },
   transactions: true,
   mix: { select: 50, insert: 50 },
   // The result of a read grows with the inserts under its key.

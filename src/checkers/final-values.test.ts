@@ -144,3 +144,36 @@ test.each([
   const events = withFinalReads(appends, [list], { current: true });
   expect(checkHistory({ header, events, nemesis: [] })).toMatchObject(expected);
 });
+
+describe.each(['txn', 'plain'])('serializable operations in the form %s', (form) => {
+  function check(model: 'list-append' | 'rw-register', lastOutcome: string, final: Value) {
+    const [f, micro] = model === 'list-append' ? ['append', 'append'] : ['write', 'w'];
+    const op = (n: number): string => (form === 'txn' ? `txn [["${micro}",1,${n}]]` : `${f} ${n}`);
+    const writes = parseEvents(
+      [`0 invoke ${op(1)}`, `0 ok ${op(1)}`, `0 invoke ${op(2)}`, `0 ${lastOutcome} ${op(2)}`].join(
+        '\n',
+      ),
+    ).map((event) => ({ ...event, key: 1 }));
+    const consistencyModels = ['serializable'];
+    const header = { hermes: 1, model, consistencyModels, repeatsFinalReads: true } as const;
+    const events = withFinalReads(writes, [final], { current: true });
+    return checkHistory({ header, events, nemesis: [] }).valid;
+  }
+
+  test.each([
+    ['list-append', 'ok', [1, 2], true],
+    ['list-append', 'info', [1], true],
+    ['list-append', 'ok', [1], false],
+    ['rw-register', 'ok', 2, true],
+    ['rw-register', 'info', 1, true],
+    ['rw-register', 'info', 2, true],
+    // The second write may have been ordered first.
+    ['rw-register', 'ok', 1, 'unknown'],
+    ['rw-register', 'ok', null, false],
+  ] as const)(
+    '%s, whose second update is %s and which ends in %j, is %s',
+    (model, outcome, final, valid) => {
+      expect(check(model, outcome, final)).toBe(valid);
+    },
+  );
+});

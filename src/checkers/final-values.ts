@@ -5,6 +5,7 @@
  */
 import { getOrCreate } from '../base/get-or-create.ts';
 import type { Value } from '../base/operation.ts';
+import { isTxnKind } from '../history/columnar/txns.ts';
 import type { History, HistoryEvent } from '../history/event.ts';
 import { type Call, groupByKey, isOk, type KeyName, valueId } from './calls.ts';
 import { isRead } from './linearizable-updates.ts';
@@ -22,12 +23,20 @@ export interface FinalValues {
   readonly hasUnreadKey: boolean;
 }
 
+interface Write {
+  readonly f: Value;
+  readonly key: Value;
+  readonly value: Value;
+  readonly call: Call;
+}
+
+const WRITES: ReadonlySet<Value> = new Set(['append', 'w', 'write']);
 const SUMMARY = { checker: 'final values', operations: 0, keys: 0 };
 
 export function checkFinalValues(history: History, request: LinearizableRequest): Verdict {
   const { reads, unexplained, undecided, hasUnreadKey } = explainFinalValues(history, request);
   const anomalies = [...unexplained].flatMap(([key, anomaly]) =>
-    isConclusive(reads.get(key) ?? []) ? toLoss(anomaly) : [],
+    isConclusive(reads.get(key) ?? []) && !hasOpenOrder(anomaly) ? toLoss(anomaly) : [],
   );
   if (anomalies.length > 0) return { ...SUMMARY, valid: false, anomalies };
   const [first] = unexplained;
@@ -51,10 +60,9 @@ export function explainFinalValues(history: History, request: LinearizableReques
   const unexplained = new Map<KeyName, Anomaly>();
   let undecided: Unknown | undefined;
   for (const round of listRounds(reads)) {
-    const verdict =
-      history.header.model === 'list-append' && round[0]?.invoke.f === 'txn'
-        ? checkLists(updates, round)
-        : checkAfterUpdates(history, updates, round, request);
+    const verdict = isTxnKind(request.model ?? history.header.model)
+      ? checkTransactions(updates, round)
+      : checkAfterUpdates(history, updates, round, request);
     if (verdict.valid === 'unknown') undecided ??= verdict;
     if (verdict.valid !== false) continue;
     for (const anomaly of verdict.anomalies) {
@@ -101,37 +109,52 @@ function checkAfterUpdates(
   return isVacuous ? { ...SUMMARY, valid: true } : verdict;
 }
 
-/** The consistency model decides the order of the appends of transactions, so only their presence is checked here. */
-function checkLists(updates: readonly Call[], reads: readonly Call[]): Verdict {
-  const lists = new Map(
-    reads.map((read) => {
-      const list = (listMicroOps(read.end)[0]?.[2] ?? []) as readonly Value[];
-      return [read.invoke.key as Value, { read, elements: new Set(list) }];
-    }),
-  );
-  const anomalies = new Map<Value, Anomaly>();
-  for (const { invoke } of updates.filter(isOk))
-    for (const [f, key = null, element = null] of listMicroOps(invoke)) {
-      const list = lists.get(key);
-      if (f !== 'append' || list === undefined || list.elements.has(element)) continue;
-      anomalies.set(key, {
-        type: 'lost',
-        key: key as number,
-        why: `The final read lacks ${JSON.stringify(element)}, which a committed transaction appended.`,
-        operations: [invoke.index, list.read.invoke.index],
-      });
-    }
-  if (anomalies.size === 0) return { ...SUMMARY, valid: true };
-  return { ...SUMMARY, valid: false, anomalies: [...anomalies.values()] };
+/** The consistency model decides the order of transactions, so each committed update is compared only with the final value. */
+function checkTransactions(updates: readonly Call[], reads: readonly Call[]): Verdict {
+  const writes = Map.groupBy(updates.flatMap(listWrites), ({ key }) => key);
+  const anomalies = reads.flatMap((read): Anomaly[] => {
+    const [[, key = null, value = null] = []] = listMicroOps(read.end as HistoryEvent);
+    const ofKey = writes.get(key) ?? [];
+    const sources = ofKey.filter((write) => valueId(write.value) === valueId(value));
+    const elements = new Set((Array.isArray(value) ? value : []).map(valueId));
+    const isMissing = ({ f, value: written, call }: Write): boolean =>
+      f === 'append'
+        ? !elements.has(valueId(written))
+        : sources.every((source) => isOk(source.call) && source.call.ret < call.call);
+    const missing = ofKey.findLast((write) => isOk(write.call) && isMissing(write));
+    if (missing === undefined) return [];
+    const [written, returned] = [missing.value, value].map((each) => JSON.stringify(each));
+    const isOrderOpen = missing.f !== 'append' && sources.length > 0;
+    const why = isOrderOpen
+      ? `The final read returned ${returned}, although a later transaction wrote ${written} and committed.`
+      : `The final read lacks ${written}, which a committed transaction wrote.`;
+    const operations = [missing.call.invoke.index, read.invoke.index];
+    const detail = isOrderOpen && { detail: { isOrderOpen } };
+    return [{ type: 'lost', key: key as number, why, operations, ...detail }];
+  });
+  if (anomalies.length === 0) return { ...SUMMARY, valid: true };
+  return { ...SUMMARY, valid: false, anomalies };
 }
 
-function listMicroOps(event: HistoryEvent | undefined): readonly (readonly Value[])[] {
-  return event?.f === 'txn' ? (event.value as readonly (readonly Value[])[]) : [];
+function listWrites(call: Call): Write[] {
+  return listMicroOps(call.invoke).flatMap(([f = null, key = null, value = null]) =>
+    WRITES.has(f) ? { f, key, value, call } : [],
+  );
+}
+
+/** A system without transactions records each micro-operation as a plain operation. */
+function listMicroOps({ f, key = 0, value }: HistoryEvent): readonly (readonly Value[])[] {
+  return f === 'txn' ? (value as readonly (readonly Value[])[]) : [[f, key, value]];
 }
 
 function isConclusive(reads: readonly Call[]): boolean {
   const values = new Set(reads.map(({ end }) => valueId(end?.value)));
   return values.size === 1 && reads.every(({ invoke }) => invoke.current === true);
+}
+
+/** A model without real-time order allows the later of two blind writes to take effect first. */
+function hasOpenOrder({ detail }: Anomaly): boolean {
+  return detail?.['isOrderOpen'] === true;
 }
 
 function toLoss(anomaly: Anomaly): Anomaly {
@@ -142,14 +165,17 @@ function toLoss(anomaly: Anomaly): Anomaly {
 
 function describeLag(
   key: KeyName,
-  { why }: Anomaly,
+  anomaly: Anomaly,
   keys: number,
 ): Pick<Unknown, 'valid' | 'reason' | 'why' | 'detail'> {
   const subject = key === undefined ? 'The final value' : `The final value of key ${key}`;
+  const alternative = hasOpenOrder(anomaly)
+    ? 'the system may have ordered it first, which the consistency model allows'
+    : 'the nodes may still lag: the history does not show that all of them had caught up';
   return {
     valid: 'unknown',
     reason: 'not-settled',
-    why: `${subject} lacks an acknowledged update: ${why} The update may be lost, or the nodes may still lag: the history does not show that all of them had caught up.`,
+    why: `${subject} lacks an acknowledged update: ${anomaly.why} The update may be lost, or ${alternative}.`,
     detail: { key: key ?? null, keys },
   };
 }

@@ -23,7 +23,7 @@ import {
 } from './streams.ts';
 
 /** NATS promises linearizable writes and monotonic reads, but not that a client reads its own writes. */
-export const GUARANTEES: Pick<Mode, 'promises' | 'documented' | 'workloadCaveats'> = {
+export const GUARANTEES: Pick<Mode, 'promises' | 'documented'> = {
   promises: ['linearizable-updates', 'monotonic-reads'],
   documented: {
     'linearizable-updates':
@@ -32,10 +32,6 @@ export const GUARANTEES: Pick<Mode, 'promises' | 'documented' | 'workloadCaveats
       '[monotonic reads](https://docs.nats.io/nats-concepts/jetstream/key-value-store)',
     kafka: 'a stream keeps acknowledged messages in one order',
     'total-queue': 'at-least-once delivery',
-  },
-  workloadCaveats: {
-    'rw-register':
-      'The rw-register workload checks strict serializability, whereas NATS allows stale reads.',
   },
 };
 

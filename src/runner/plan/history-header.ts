@@ -9,6 +9,7 @@ import {
 import { implies, isConsistencyModel } from '../../checkers/elle/models.ts';
 import type { Workload } from '../clients/workload.ts';
 import type { HistoryHeader } from '../../history/event.ts';
+import { isTxnKind } from '../../history/columnar/txns.ts';
 import { given } from '../../base/given.ts';
 import { copySorted } from '../../base/json.ts';
 import type { Plan } from './plan.ts';
@@ -36,9 +37,8 @@ export function selectChecks(
   const checks = declared.map(toHeaderName);
   const expected = expect ?? mode?.promises;
   if (expected === undefined) return { checks };
-  const models = expected.filter(isConsistencyModel);
   if (checks.includes('elle'))
-    return { checks, ...(models.length > 0 && { consistencyModels: models }) };
+    return { checks, ...given({ consistencyModels: selectModels(expected) }) };
   // The checkers that the user names run whatever the mode promises.
   if (checkFlags?.checkers !== undefined)
     return {
@@ -64,6 +64,14 @@ export function selectChecks(
   return { checks: [...new Set([...updates, ...sessions, ...remaining])] };
 }
 
+/** Without a model, transactions are checked for strict serializability, which any stale read would violate. */
+function selectModels(expected: readonly string[]): Checks['consistencyModels'] {
+  const models = expected.filter(isConsistencyModel);
+  if (models.length > 0) return models;
+  const mayLag = expected.includes(LINEARIZABLE_UPDATES) && !expected.includes('linearizable');
+  return mayLag ? ['serializable'] : undefined;
+}
+
 /** Returns the names of what a run must satisfy, for display. */
 export function listChecks(plan: Expectations, workload: Workload): string[] {
   const { checks = [], consistencyModels = ['strict-serializable'] } = selectChecks(plan, workload);
@@ -75,12 +83,8 @@ export function listChecks(plan: Expectations, workload: Workload): string[] {
 /** Whether the workload checks something under these guarantees, and nothing beyond them. */
 export function canCheck(workload: Workload, promises: readonly string[]): boolean {
   if (promises.includes('linearizable')) return true;
-  const { checks = [], consistencyModels } = selectChecks(
-    { mode: { name: '', promises } },
-    workload,
-  );
-  // Without a model, transactions are checked for strict serializability.
-  if (checks.includes('elle')) return consistencyModels !== undefined;
+  const { checks = [] } = selectChecks({ mode: { name: '', promises } }, workload);
+  if (checks.includes('elle')) return promises.some(isConsistencyModel);
   if (checks.includes(LINEARIZABLE_UPDATES)) return true;
   // The checkers of session guarantees cannot tell which additions a read of a counter has observed.
   if (workload.needs.includes('add') && workload.needs.includes('read')) return false;
@@ -96,7 +100,7 @@ export function needsReplicationWait({ checks }: Pick<HistoryHeader, 'checks'>):
 function mayHideLoss({ checks, consistencyModels }: Checks, { model }: Workload): boolean {
   if (checks?.includes(LINEARIZABLE_UPDATES) === true) return true;
   const isStrict = consistencyModels?.includes('strict-serializable') ?? true;
-  return model === 'list-append' && !isStrict;
+  return isTxnKind(model) && !isStrict;
 }
 
 /** The weakest consistency models in which a read cannot observe part of a transfer. */
