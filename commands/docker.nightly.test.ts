@@ -68,8 +68,8 @@ describe.skipIf(problem !== undefined)(`commands on containers${skipNote}`, () =
   });
 
   test('down copies the data out of the volumes', async () => {
-    const basePort = await startWithKey('--runtime docker --protocol raft');
-    await expectSavedKey(await run('down'), basePort, 2);
+    await startWithKey('--runtime docker --protocol raft');
+    await expectSavedKey(await run('down'), 2);
     expect(await listEngineResources(state.root)).toEqual([]);
   });
 

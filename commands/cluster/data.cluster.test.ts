@@ -17,16 +17,16 @@ test('down deletes an empty store, and moves any other aside', async () => {
   expect(await run('down')).toBe('0 ✔ cluster default is down\n');
   expect(existsSync(join(state.root, '.saved'))).toBe(false);
 
-  const basePort = await startWithKey('--protocol raft');
+  await startWithKey('--protocol raft');
   await run('kill n1 n2 n3');
-  await expectSavedKey(await run('down'), basePort, 3);
+  await expectSavedKey(await run('down'), 3);
 });
 
 test('the data outlasts a crash of the supervisor (nightly)', async () => {
-  const basePort = await startWithKey('--protocol raft --nodes 1');
+  await startWithKey('--protocol raft --nodes 1');
   process.kill((await listClusters())[0]!.pid, 'SIGKILL');
   await eventually(async () => findClusterProcesses(state.root).length === 0);
-  await expectSavedKey(await run('status'), basePort, 1);
+  await expectSavedKey(await run('status'), 1);
 });
 
 test('a kill of the last copy in memory needs --yes, and a restart then fails', async () => {

@@ -74,7 +74,7 @@ const TABLE: readonly Row[] = [
     log: /^0 .*n1 will reject all requests until 2 of n1 n5 n6/s,
   },
   { command: 'join', log: /^254 .*needs 2 of the voters n1 n5 n6, but n5 n6 cannot vote/s },
-  { command: 'kill n1 n2 --yes', views: /^0 .*all data is lost/s },
+  { command: 'kill n1 n2', views: /^0 .*remains on their disks/s },
   {
     command: 'kill n1',
     log: /^0 .*remains on their disks/s,

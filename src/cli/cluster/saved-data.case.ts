@@ -30,7 +30,9 @@ export async function startWithKey(flags: string): Promise<number> {
 }
 
 /** Runs the script that the output names, and expects the key on the given node. */
-export async function expectSavedKey(output: string, basePort: number, id: number): Promise<void> {
+export async function expectSavedKey(output: string, id: number): Promise<void> {
+  // Each worker has its own ports, outside the ranges of clusters and of `freePorts`.
+  const basePort = 10_000 + 200 * Number(process.env['VITEST_POOL_ID']);
   const [, script = ''] = /to use it: +(\S+)\n +to delete it: rm -r /.exec(output) ?? [output];
   const env = { ...process.env, BASE_PORT: String(basePort) };
   const child = spawn(script, { env, stdio: 'ignore' });

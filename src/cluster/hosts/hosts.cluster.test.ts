@@ -149,8 +149,8 @@ describe.skipIf(reason !== undefined)(
     });
 
     test('cluster down fetches the data from the hosts (nightly)', async () => {
-      const basePort = await startWithKey('--hosts m1,m2 --protocol raft');
-      await expectSavedKey(await run('down'), basePort, 2);
+      await startWithKey('--hosts m1,m2 --protocol raft');
+      await expectSavedKey(await run('down'), 2);
       expect(onHosts(['m1', 'm2'])).toEqual([]);
     });
 

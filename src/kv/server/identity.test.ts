@@ -49,6 +49,15 @@ describe('incarnations', () => {
     await expect(nextIncarnation(dir, N1, true, WALL)).rejects.toThrow(UserError);
   });
 
+  test('--bootstrap ignores the leftovers of a full disk, and is not omitted for other files', async () => {
+    await writeFile(join(dir, 'photos'), '');
+    const refusal = { hint: 'Use an empty directory.' };
+    await expect(nextIncarnation(dir, N1, true, WALL)).rejects.toMatchObject(refusal);
+    await rm(join(dir, 'photos'));
+    await writeFile(join(dir, 'incarnation.new'), '');
+    expect(await nextIncarnation(dir, N1, true, WALL)).toBe(1);
+  });
+
   test('rejects the directory of another cluster, with or without --bootstrap', async () => {
     await storeIncarnation(dir, { ...N1, cluster: 'before' }, 4);
     const message = /belongs to the cluster "before", not to "c"/;

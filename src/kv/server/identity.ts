@@ -73,11 +73,14 @@ export async function nextIncarnation(
   const storedIncarnation = await readIncarnation(dir, owner);
   if (storedIncarnation === UNFINISHED_BOOT) return FIRST_INCARNATION;
   if (bootstrap) {
-    const files = (await readdir(dir)).filter((name) => name !== LOCK && !name.startsWith('.'));
+    // A first start on a full disk leaves the temporary file of `replaceFile`.
+    const files = (await readdir(dir)).filter((name) => name !== LOCK && !/^\.|\.new$/.test(name));
     if (storedIncarnation !== undefined || files.length > 0)
       throw new UserError(
         `--bootstrap is only for the first start, but ${dir} is not empty (${files.join(', ')})`,
-        'Omit --bootstrap to restart as a new incarnation, or use an empty directory.',
+        storedIncarnation === undefined
+          ? 'Use an empty directory.'
+          : 'Omit --bootstrap to restart as a new incarnation, or use an empty directory.',
       );
     await storeIncarnation(dir, owner, UNFINISHED_BOOT);
     return FIRST_INCARNATION;
