@@ -32,7 +32,7 @@ test('a generated test is valid, and invalid after the changes that its comments
   const fuzz = 'fuzz tickets.hermes.ts --runtime process --seed 1 --time-limit 2';
   const passed = await hermes<Results>(fuzz);
   expect(passed).toMatchObject({ valid: true, workload: 'tickets' });
-  expect(passed.faults).toContainEqual(expect.objectContaining({ kind: 'pause', bitten: true }));
+  expect(passed.faults).toContainEqual(expect.objectContaining({ kind: 'kill', bitten: true }));
 
   const file = join(cwd, 'tickets.hermes.ts');
   writeFileSync(file, readFileSync(file, 'utf8').replaceAll(/\/\/ (?=await|always)/g, ''));
