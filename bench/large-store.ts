@@ -1,11 +1,11 @@
 /**
  * Measures how a compaction and a joining node disturb three real replicas with a million keys of 100 bytes. It exits with
- * 1 if either causes an election or an eviction, or leaves less than a third of the rate of writes.
+ * 1 if either causes an election or an eviction, or leaves less than a third of the rate of writes. It also measures the
+ * recovery from a crash of all replicas, for Hermes and CRAQ when their logs are longest.
  *
  *     node bench/large-store.ts [--only raft,zab] [--keys 1000000] [--clients 12]
- *     node bench/large-store.ts --checkout DIR      measures the build of another checkout instead
  */
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { loadavg } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -13,7 +13,7 @@ import { parseArgs } from 'node:util';
 import { count } from '../src/base/format.ts';
 import type { NodeStatus } from '../src/base/operation.ts';
 import { COMPACT_AFTER } from '../src/kv/protocols/rsm/log.ts';
-import { LOG } from '../src/kv/server/file-log.ts';
+import { LOG, NEW_LOG } from '../src/kv/server/file-log.ts';
 import { Connection, eventually, show } from '../src/kv/server/replicas.case.ts';
 import { type Server, Servers } from './resp-servers.ts';
 
@@ -22,7 +22,6 @@ const { values: flags } = parseArgs({
     only: { type: 'string', default: 'hermes,craq,raft,paxos,zab' },
     keys: { type: 'string', default: '1000000' },
     clients: { type: 'string', default: '12' },
-    checkout: { type: 'string' },
   },
 });
 
@@ -33,7 +32,7 @@ const BASELINE_MS = 3000;
 const TIMEOUT_MS = 90_000;
 const POLL_MS = 20;
 const MIN_RATIO = 1 / 3;
-const IN_MEMORY: ReadonlySet<string> = new Set(['hermes', 'craq']);
+const HAS_DATA_LOG: ReadonlySet<string> = new Set(['hermes', 'craq']);
 /** The default limit depends on the machine, and a low one would compact the log early. */
 const MEMORY_FLAGS = ['--max-memory-mb', '4096'];
 
@@ -51,14 +50,16 @@ async function ask(port: number, line: string): Promise<string> {
   return await client.command(line);
 }
 
-/** Sets the first keys, and repeats a pipeline after an error, because a busy machine may cause an election. */
-async function fill(port: number, keys: number): Promise<void> {
+/** Sets the keys in turn, and repeats a pipeline after an error, because a busy machine may cause an election. */
+async function fill(port: number, keys: number, isDone = (): boolean => false): Promise<void> {
   await using client = await Connection.open(port);
   await client.command('HERMES ORDER OFF');
-  for (let first = 0; first < keys; first += PIPELINE_KEYS) {
+  for (let first = 0; first < keys && !isDone(); first += PIPELINE_KEYS) {
     const length = Math.min(PIPELINE_KEYS, keys - first);
     await eventually(async () => {
-      const writes = Array.from({ length }, (_, i) => client.call('SET', `key${first + i}`, VALUE));
+      const writes = Array.from({ length }, (_, i) =>
+        client.call('SET', `key${(first + i) % KEYS}`, VALUE),
+      );
       return (await Promise.all(writes)).every((response) => show(response) === 'OK');
     });
   }
@@ -104,16 +105,48 @@ async function measure(server: Server, isDone: () => Promise<boolean> | boolean)
   return { ...totals, seconds, writesPerSecond: totals.writes / seconds, hasEnded, isStable };
 }
 
+function isWritingCheckpoint(servers: Servers, { ports }: Server): boolean {
+  return ports.some((port) => existsSync(join(servers.dataDirectory(port), NEW_LOG)));
+}
+
 /**
- * A log is compacted when it has as many new entries as the store has keys. The only compaction while the keys were added
- * came after `COMPACT_AFTER` entries, so that many overwrites start the next one.
+ * A replicated log is compacted when it has as many new entries as the store has keys. The only compaction while the keys
+ * were added came after `COMPACT_AFTER` entries, so that many overwrites start the next one.
  */
-async function measureCompaction(servers: Servers, server: Server): Promise<Phase> {
+function growLog(servers: Servers, server: Server, protocol: string): Promise<void> {
+  return HAS_DATA_LOG.has(protocol)
+    ? fill(server.port, Infinity, () => isWritingCheckpoint(servers, server))
+    : fill(server.port, COMPACT_AFTER - 100);
+}
+
+async function measureCompaction(
+  servers: Servers,
+  server: Server,
+  protocol: string,
+): Promise<Phase> {
   const readInodes = (): number[] =>
     server.ports.map((port) => statSync(join(servers.dataDirectory(port), LOG)).ino);
   const before = readInodes();
-  await fill(server.port, COMPACT_AFTER - 100);
+  await growLog(servers, server, protocol);
   return measure(server, () => readInodes().every((inode, i) => inode !== before[i]));
+}
+
+/** Returns the seconds from the crash until every replica has served a write and has all keys. */
+async function measureRecovery(
+  servers: Servers,
+  server: Server,
+  protocol: string,
+): Promise<number> {
+  await growLog(servers, server, protocol);
+  const startMs = performance.now();
+  await servers.restart(server.ports, 'SIGKILL');
+  for (const port of server.ports) {
+    await fill(port, 1);
+    await eventually(async () => (await ask(port, 'DBSIZE')) === `:${KEYS}`);
+  }
+  const seconds = (performance.now() - startMs) / 1000;
+  await eventually(async () => !isWritingCheckpoint(servers, server));
+  return seconds;
 }
 
 async function measureJoin(servers: Servers, server: Server): Promise<Phase> {
@@ -148,16 +181,18 @@ function report(title: string, phase: Phase, baseline: Phase): void {
 
 async function run(protocol: string): Promise<void> {
   await using servers = new Servers();
-  const server = await servers.hermes(flags.checkout, ['--protocol', protocol, ...MEMORY_FLAGS]);
+  const server = await servers.hermes(undefined, ['--protocol', protocol, ...MEMORY_FLAGS]);
   await fill(server.port, KEYS);
-  const compaction = IN_MEMORY.has(protocol) ? undefined : await measureCompaction(servers, server);
+  const compaction = await measureCompaction(servers, server, protocol);
   const endMs = performance.now() + BASELINE_MS;
   const baseline = await measure(server, () => performance.now() >= endMs);
+  const recoverySeconds = await measureRecovery(servers, server, protocol);
   const joining = await measureJoin(servers, server);
   console.log(`${protocol}, ${count(KEYS)} keys, load average ${loadavg()[0]?.toFixed(1)}`);
   report('baseline', baseline, baseline);
-  if (compaction !== undefined) report('compaction', compaction, baseline);
+  report('compaction', compaction, baseline);
   report('join', joining, baseline);
+  console.log(`  recovery   ${recoverySeconds.toFixed(1)} s`);
 }
 
 for (const protocol of flags.only.split(',')) await run(protocol);

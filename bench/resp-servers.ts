@@ -81,16 +81,17 @@ export class Servers implements AsyncDisposable {
   }
 
   /** Stops the replicas with these client ports, and then restarts them from the build of this checkout. */
-  async upgrade(ports: readonly number[]): Promise<void> {
+  async restart(ports: readonly number[], signal: NodeJS.Signals): Promise<void> {
     const children = ports.map((port) => this.#children.get(port) as ChildProcess);
-    await stop(children);
-    for (const [i, { spawnargs }] of children.entries()) {
+    await stop(children, signal);
+    const starts = children.map(({ spawnargs }, i) => {
       const args = spawnargs
         .slice(1)
         .filter((arg) => arg !== '--bootstrap')
         .map((arg) => (arg.endsWith(ENTRY) ? source(`../${ENTRY}`) : arg));
-      await this.#start(process.execPath, args, ports[i] as number);
-    }
+      return this.#start(process.execPath, args, ports[i] as number);
+    });
+    await Promise.all(starts);
   }
 
   ceiling(): Promise<Server> {
@@ -103,15 +104,19 @@ export class Servers implements AsyncDisposable {
     return this.#startReplicas((i, port, peers) => [program, `${i}`, `${port}`, peers.join(',')]);
   }
 
-  async redis(): Promise<Server> {
+  async redis(flags: readonly string[] = []): Promise<Server> {
     const [port] = (await freePorts(HOST, 1)) as [number];
     const args = ['--bind', HOST, '--port', String(port), '--save', '', '--dir', this.#dir];
-    return { port, ports: [port], pids: [await this.#start('redis-server', args, port)] };
+    return {
+      port,
+      ports: [port],
+      pids: [await this.#start('redis-server', [...args, ...flags], port)],
+    };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isDisposed = true;
-    await stop([...this.#children.values()]);
+    await stop([...this.#children.values()], 'SIGTERM');
     rmSync(this.#dir, { recursive: true });
   }
 
@@ -141,8 +146,8 @@ export class Servers implements AsyncDisposable {
   }
 }
 
-async function stop(children: readonly ChildProcess[]): Promise<void> {
-  const running = children.filter((child) => child.kill('SIGTERM'));
+async function stop(children: readonly ChildProcess[], signal: NodeJS.Signals): Promise<void> {
+  const running = children.filter((child) => child.kill(signal));
   await Promise.all(running.map((child) => once(child, 'close')));
 }
 

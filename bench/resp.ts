@@ -1,11 +1,12 @@
 /**
- * Runs `redis-benchmark -c 50 -P 16` against one of three Hermes replicas, against `replica-ceiling.ts` and against one
+ * Runs `redis-benchmark -c 50 -P 16` against one of three Hermes replicas in memory, against `replica-ceiling.ts` and against one
  * unreplicated redis-server. They take turns, so their ratios are meaningful even if the absolute numbers are noisy.
  * Pipelines that mix reads and writes come from the load generator of `hermes bench`. Results are medians over the rounds.
  * It needs Linux, redis-server and redis-benchmark.
  *
  *     npm run bench:resp -- [--rounds 5] [--requests 1000000]
  *     npm run bench:resp -- --keys 5000000      memory and throughput with this many keys, relative to 100,000
+ *     npm run bench:resp -- --durable           only SET, on servers that sync every write
  *     npm run bench:resp -- --hot-key           only INCR on one key
  *     npm run bench:resp -- --against DIR       alternates with the replicas of another built checkout
  *
@@ -28,6 +29,7 @@ const { values: flags } = parseArgs({
     requests: { type: 'string', default: '1000000' },
     keys: { type: 'string' },
     'hot-key': { type: 'boolean' },
+    durable: { type: 'boolean' },
     against: { type: 'string' },
   },
 });
@@ -39,6 +41,7 @@ const FILL_BATCH = 500;
 /** The name of the load in which half of the requests are GETs and half are SETs. */
 const MIXED = 'MIXED';
 const MIXED_MS = 2000;
+const IN_MEMORY = ['--option', 'durable=false'];
 
 /** One row of the results: a server and the number of keys that the requests are spread over. */
 interface Contender {
@@ -230,10 +233,10 @@ async function fill({ port }: Server, keys: number): Promise<number> {
 }
 
 async function compareServers(servers: Servers): Promise<void> {
-  const replicas = await servers.hermes();
+  const replicas = await servers.hermes(undefined, IN_MEMORY);
   const standalone = await servers.redis();
   const contenders = [
-    { name: 'hermes, 3 replicas', server: replicas, keys: KEYS },
+    { name: 'hermes, in memory', server: replicas, keys: KEYS },
     { name: 'ceiling, 3 replicas', server: await servers.ceiling(), keys: KEYS },
     { name: 'redis-server', server: standalone, keys: KEYS },
   ];
@@ -257,24 +260,36 @@ async function compareMixed(hermes: Server, redis: Server): Promise<void> {
   printRatio('the same without ordering', unordered?.rate, baseline?.rate);
 }
 
+async function compareDurable(servers: Servers): Promise<void> {
+  const all = {
+    hermes: await servers.hermes(),
+    raft: await servers.hermes(undefined, ['--protocol', 'raft']),
+    craq: await servers.hermes(undefined, ['--protocol', 'craq']),
+    'redis-server': await servers.redis(['--appendonly', 'yes', '--appendfsync', 'always']),
+  };
+  const contenders = Object.entries(all).map(([name, server]) => ({ name, server, keys: KEYS }));
+  const [hermes, raft, , redis] = await compare(contenders, 'SET');
+  printRatio('rate of hermes relative to raft', hermes?.rate, raft?.rate);
+  printRatio('rate of hermes relative to redis-server', hermes?.rate, redis?.rate);
+}
+
 async function compareCheckouts(servers: Servers, checkout: string): Promise<void> {
   const all = {
     'this checkout': await servers.hermes(),
+    'this checkout, in memory': await servers.hermes(undefined, IN_MEMORY),
     'the other checkout': await servers.hermes(checkout),
-    'redis-server': await servers.redis(),
   };
   for (const command of ['SET', 'GET', 'INCR']) {
     const keys = command === 'INCR' ? 1 : KEYS;
     const contenders = Object.entries(all).map(([name, server]) => ({ name, server, keys }));
-    const [ours, theirs, redis] = await compare(contenders, command);
-    printRatio('rate of this checkout relative to redis-server', ours?.rate, redis?.rate);
-    printRatio('rate of the other checkout relative to redis-server', theirs?.rate, redis?.rate);
-    printRatio('the first ratio relative to the second', ours?.rate, theirs?.rate);
+    const [ours, inMemory, theirs] = await compare(contenders, command);
+    printRatio('rate of this checkout relative to the other', ours?.rate, theirs?.rate);
+    printRatio('the same in memory', inMemory?.rate, theirs?.rate);
   }
 }
 
 async function compareSizes(servers: Servers, keys: number): Promise<void> {
-  const large = await servers.hermes();
+  const large = await servers.hermes(undefined, IN_MEMORY);
   const redis = await servers.redis();
   for (const [name, server] of Object.entries({ hermes: large, 'redis-server': redis })) {
     const longestMs = Math.round(await fill(server, keys));
@@ -283,7 +298,11 @@ async function compareSizes(servers: Servers, keys: number): Promise<void> {
   }
   printRatio('memory of hermes relative to redis-server', residentMb(large), residentMb(redis));
   const contenders = [
-    { name: `hermes, ${count(KEYS)} keys`, server: await servers.hermes(), keys: KEYS },
+    {
+      name: `hermes, ${count(KEYS)} keys`,
+      server: await servers.hermes(undefined, IN_MEMORY),
+      keys: KEYS,
+    },
     { name: `hermes, ${count(keys)} keys`, server: large, keys },
   ];
   for (const command of ['SET', 'GET']) {
@@ -311,6 +330,7 @@ await using servers = new Servers();
 using _generators = { [Symbol.dispose]: () => generators.stop() };
 if (flags.against !== undefined) await compareCheckouts(servers, flags.against);
 else if (flags.keys !== undefined) await compareSizes(servers, Number(flags.keys));
+else if (flags.durable === true) await compareDurable(servers);
 else if (flags['hot-key'] === true)
-  await compareHotKey(await servers.hermes(), await servers.redis());
+  await compareHotKey(await servers.hermes(undefined, IN_MEMORY), await servers.redis());
 else await compareServers(servers);

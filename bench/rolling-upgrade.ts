@@ -1,9 +1,9 @@
 /**
  * Upgrades three replicas from another built checkout to this one under load, as docs/store/replica.md prescribes, and
- * checks on every replica that no acknowledged update was lost. It exits with 1 otherwise.
+ * then kills and restarts them all. It exits with 1 if any replica lacks an acknowledged update.
  *
  *     node bench/rolling-upgrade.ts --from DIR [--protocol hermes]
- *     node bench/rolling-upgrade.ts --from DIR --all-at-once      must fail with a protocol that keeps its data in memory
+ *     node bench/rolling-upgrade.ts --from DIR --all-at-once      must fail if the other build keeps its data in memory
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
@@ -108,12 +108,17 @@ async function upgrade(servers: Servers, from: string): Promise<void> {
     runClient(ports[i % ports.length] as number, i),
   );
   await serve('before the upgrade', port);
-  for (const group of flags['all-at-once'] === true ? [ports] : ports.map((one) => [one])) {
-    await servers.upgrade(group);
+  const restart = async (group: readonly number[], signal: NodeJS.Signals): Promise<void> => {
+    await servers.restart(group, signal);
     for (const restarted of group)
       await eventually(async () => (await ask(restarted, 'PING')) === 'PONG');
+  };
+  for (const group of flags['all-at-once'] === true ? [ports] : ports.map((one) => [one])) {
+    await restart(group, 'SIGTERM');
     await serve(`${ports.indexOf(group.at(-1) as number) + 1} of ${ports.length} upgraded`, port);
   }
+  await restart(ports, 'SIGKILL');
+  await serve('after a crash of all', port);
   isLoading = false;
   await Promise.all(clients);
   for (const replica of ports) await verify(replica);
