@@ -41,7 +41,9 @@ export type OpenFile = (path: string, truncate: boolean) => Promise<LogFile>;
 export const LOG = 'log';
 export const NEW_LOG = `${LOG}.new`;
 /** A large group is synced at this interval, because a sync of the old file may have to wait for its unsynced pages. */
-const SYNC_BYTES = 4 * 1024 * 1024;
+const SYNC_BYTES = 1024 * 1024;
+/** A compaction pauses for this multiple of its duration, because all replicas reach the same log size together. */
+const PAUSE_FACTOR = 9;
 /** A compaction runs at full speed if nothing has been appended for this time. */
 const IDLE_MS = 100;
 /** Appends wait while they are this far ahead of a compaction, so that its backlog cannot outgrow the snapshot. */
@@ -171,7 +173,7 @@ async function writeGroup(
   }
   let size = 0;
   let syncedSize = 0;
-  const pacer = new Pacer();
+  const pacer = new Pacer(PAUSE_FACTOR);
   let startMs = performance.now();
   for (const [bytes, at] of 'slices' in group ? encodeFrames(group) : encodeSlices(group)) {
     await file.write(bytes, at);

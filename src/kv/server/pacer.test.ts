@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { PacedQueue, Pacer } from './pacer.ts';
 
 test('short pauses are accumulated, and long ones are limited', () => {
-  const pacer = new Pacer();
+  const pacer = new Pacer(4);
   const pauses = [0.125, 0.125, 0.125, 2, 1000].map((workMs) => pacer.charge(workMs));
   expect(pauses).toEqual([0, 1, 0, 8.5, 25]);
 });

@@ -1,18 +1,23 @@
 /** Limits the share of a replica's time that a compaction or a state transfer takes while clients write. */
 
-/** Background work pauses for this multiple of its duration. */
-const PAUSE_FACTOR = 4;
+/** A state transfer pauses for this multiple of its duration. */
+const TRANSFER_PAUSE_FACTOR = 4;
 /** Shorter pauses are accumulated, because timers have this resolution. */
 const MIN_PAUSE_MS = 1;
 /** A longer pause could make a peer's request time out. */
 const MAX_PAUSE_MS = 25;
 
 export class Pacer {
+  readonly #pauseFactor: number;
   #owedMs = 0;
+
+  constructor(pauseFactor: number) {
+    this.#pauseFactor = pauseFactor;
+  }
 
   /** Returns the time to wait after a piece of work that competed with writes, which may be 0. */
   charge(workMs: number): number {
-    const pauseMs = this.#owedMs + PAUSE_FACTOR * workMs;
+    const pauseMs = this.#owedMs + this.#pauseFactor * workMs;
     this.#owedMs = pauseMs < MIN_PAUSE_MS ? pauseMs : 0;
     return pauseMs < MIN_PAUSE_MS ? 0 : Math.min(pauseMs, MAX_PAUSE_MS);
   }
@@ -22,7 +27,7 @@ export class Pacer {
 export class PacedQueue<T> {
   readonly #apply: (item: T) => void;
   readonly #countUpdates: () => number;
-  readonly #pacer = new Pacer();
+  readonly #pacer = new Pacer(TRANSFER_PAUSE_FACTOR);
   readonly #items: T[] = [];
   #updateCount = 0;
   #pause: NodeJS.Timeout | undefined;

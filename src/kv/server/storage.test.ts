@@ -1,13 +1,15 @@
-import { mkdtemp, readFile, rm, truncate, writeFile } from 'node:fs/promises';
+import { readFileSync } from 'node:fs';
+import { mkdtemp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { cases } from '../../base/cases.case.ts';
 import { random } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
-import { type LargeRecord, encodeGroup, readLog } from './log-file.ts';
+import { type LargeRecord, encodeFrames, encodeGroup, readLog } from './log-file.ts';
 import { type LogFile, type OpenFile, changeFile, openLogFile } from './file-log.ts';
-import { Storage } from './storage.ts';
+import { scanLog } from './scan-log.ts';
+import { Storage, type StorageOptions } from './storage.ts';
 
 let dir: string;
 beforeEach(async () => {
@@ -261,6 +263,79 @@ describe('a large checkpoint', () => {
     expect(failures).toEqual(['ENOSPC']);
     expect(await read()).toMatchObject({ records: ['a'] });
   });
+});
+
+describe('a fuzzy checkpoint', () => {
+  /** Appends `old`, and then writes a checkpoint of three slices. `onSlice` runs whenever a slice has been read. */
+  async function compact(
+    onSlice: (storage: Storage, slice: number) => void,
+    options: Partial<StorageOptions> = {},
+  ): Promise<string[]> {
+    const { storage } = await Storage.open(dir, { ...ignore, ...options });
+    storage.append(Buffer.from('old'));
+    let slices = 0;
+    const readSlice = (): Buffer | undefined => {
+      if (slices === 3) return undefined;
+      onSlice(storage, ++slices);
+      return Buffer.from(`slice ${slices}`);
+    };
+    storage.compact(readSlice, [Buffer.from('state')]);
+    storage.flush();
+    await expect.poll(() => slices).toBeGreaterThan(0);
+    await expect.poll(() => readdir(dir)).toEqual(['log']);
+    await storage.close();
+    return (await read()).records;
+  }
+
+  test('replaces the log only with every record that its slices may reflect', async () => {
+    let beforeFlush: string[] = [];
+    const records = await compact((storage, slice) => {
+      storage.append(Buffer.from(`change ${slice}`));
+      if (slice < 3) return storage.flush();
+      setTimeout(() => {
+        beforeFlush = readLog(readFileSync(log())).records.map(String);
+        storage.flush();
+      }, 200);
+    });
+    expect(beforeFlush[0]).toBe('old');
+    expect(records.join()).toBe('slice 1,slice 2,slice 3,state,change 1,change 2,change 3');
+  });
+
+  test('is abandoned when the disk fills up', async () => {
+    let isFull = false;
+    const records = await compact(() => (isFull = true), { isDiskExhausted: () => isFull });
+    expect(records).toEqual(['old']);
+  });
+
+  test('is corrupt without its last frame', () => {
+    const slices = [Buffer.from('a'), Buffer.from('b')];
+    const group = { slices, records: [Buffer.from('state')], last: 7, confirm: async () => true };
+    const whole = Buffer.concat(Array.from(encodeFrames(group), ([frame]) => frame));
+    expect(readLog(whole)).toMatchObject({ last: 7, validBytes: whole.length });
+    for (let length = 1; length < whole.length; length++)
+      expect(readLog(whole.subarray(0, length)).damage, `${length} bytes`).toBeDefined();
+  });
+});
+
+test('reading a log in windows gives the same result as reading it whole', async () => {
+  const rng = random(9);
+  const drawRecord = (): Buffer => Buffer.alloc(rng.below(rng.pick([20, 3000])), 1 + rng.below(9));
+  for (let i = 0; i < cases(2000, 200); i++) {
+    const slices = Array.from({ length: rng.below(4) }, () => encodeGroup([drawRecord()], 0));
+    const groups = Array.from({ length: 1 + rng.below(6) }, (_, n) =>
+      encodeGroup([drawRecord()], n + 1),
+    );
+    let bytes = Buffer.concat([...slices, ...groups]);
+    const at = rng.below(bytes.length);
+    const damage = rng.pick(['none', 'cut', 'flip', 'zeros']);
+    if (damage === 'cut') bytes = bytes.subarray(0, at + 1);
+    if (damage === 'flip') bytes.writeUInt8(bytes.readUInt8(at) ^ 1, at);
+    if (damage === 'zeros') bytes.fill(0, at - (at % 512), Math.min(bytes.length, at + 512));
+    await writeFile(log(), bytes);
+    const windows = [...scanLog(log(), 512 * (1 + rng.below(4)))];
+    const records = windows.flatMap((window) => window.records);
+    expect({ ...windows.at(-1), records }, `case ${i}: ${damage}`).toEqual(readLog(bytes));
+  }
 });
 
 /** A file whose syncs the test completes or fails one at a time. */
