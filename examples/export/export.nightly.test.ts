@@ -130,7 +130,9 @@ test('an export whose replica stops leaves no file', async () => {
 test.each(['hermes', 'craq'])(
   '%s: the probe, the export and the load fail on a replica that cannot serve',
   async (protocol) => {
-    await using cluster = await startReplicas(3, ['--protocol', protocol, '--time-scale', '3']);
+    // Only replicas without a log reach the state `lost` through a restart.
+    const flags = ['--protocol', protocol, '--time-scale', '3', '--option', 'durable=false'];
+    await using cluster = await startReplicas(3, flags);
     const [n1, n2, n3] = cluster.nodes as [TestReplica, TestReplica, TestReplica];
     const file = createFilePath();
     writeFileSync(file, '*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1\r\n1\r\n');

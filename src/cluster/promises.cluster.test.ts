@@ -37,9 +37,9 @@ class Lab {
     this.#front = system;
   }
 
-  static async open(name: string): Promise<Lab> {
+  static async open(name: string, options: Record<string, boolean> = {}): Promise<Lab> {
     const system = await RUNTIMES.process.open(
-      replicaTarget({ protocol: 'hermes' }),
+      replicaTarget({ protocol: 'hermes', options }),
       { name, nodes: ALL, links: 'proxy' },
       () => {},
       new AbortController().signal,
@@ -149,7 +149,7 @@ async function readingDuring(
 
 describe('protocol guarantees', () => {
   test('returns LOST instead of stale or empty data when all memory is lost, until a reset (nightly)', async () => {
-    const lab = await Lab.open('all-memory');
+    const lab = await Lab.open('all-memory', { durable: false });
     expect(ok(await lab.write('n1', 1, 7))).toBe(true);
     const restart = await lab.kill(ALL);
     const seen = await readingDuring({ read: (node) => lab.read(node, 1) }, ALL, async () => {

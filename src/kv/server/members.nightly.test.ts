@@ -131,7 +131,7 @@ test('a new node joins, serves, leaves and rejoins without changing the acceptor
 }, 60_000);
 
 test('returns LOST for every operation after all members have lost their memory', async () => {
-  await using cluster = await startReplicas(3);
+  await using cluster = await startReplicas(3, ['--option', 'durable=false']);
   await Promise.all(cluster.nodes.map(kill));
   await Promise.all(cluster.nodes.map((node) => node.restart()));
   for (const node of cluster.nodes) {
