@@ -45,6 +45,17 @@ test('a run removes its keys from the built-in store, and no others', async () =
   client.close();
 });
 
+test('a plain run never kills the only copy of data in memory (nightly)', async () => {
+  const node = await up('--runtime process --option durable=false');
+  const before = await RespClient.open(node, signal);
+  await before.request(['SET', 'mine', '1']);
+  before.close();
+  await hermes(`fuzz --cluster default --ops 500 --seed 1 --store ${dir}`);
+  const after = await RespClient.open(node, signal);
+  expect(flattenReply(await after.request(['MGET', 'mine']))).toEqual(['1']);
+  after.close();
+});
+
 test.runIf(installed.includes('nats'))('a run purges its subjects in NATS (nightly)', async () => {
   const node = await up('--target nats');
   for (const _ of [1, 2]) await hermes(FUZZ);

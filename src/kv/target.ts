@@ -10,7 +10,12 @@ import type { BuiltInStore } from '../cluster/target/built-in-store.ts';
 import { getSecret } from '../cluster/target/target-spec.ts';
 import { encodingForPlan } from './codec/plan-encoding.ts';
 import { getBug } from './protocols/get-bug.ts';
-import { type Protocol, getFaultModel, restoreOptions } from './protocols/protocol.ts';
+import {
+  type Protocol,
+  getFaultModel,
+  restoreOptions,
+  selectPaperStorage,
+} from './protocols/protocol.ts';
 import { resolveProtocol } from './protocols/resolve-protocol.ts';
 import { LOG_PROTOCOLS } from './protocols/rsm/log-protocols.ts';
 import { drawConditions } from './sim/conditions.ts';
@@ -28,7 +33,11 @@ import { isSimulated } from '../base/deployment-facts.ts';
 export default {
   createSubject(request): Subject {
     const protocol = resolveProtocol(request.protocol, request.bugs);
-    const options = planOptions(request.options ?? [], [], Object.keys(protocol.options));
+    const storage = request.isInMemory === true ? selectPaperStorage(protocol) : {};
+    const options = {
+      ...planOptions(request.options ?? [], [], Object.keys(protocol.options)),
+      ...storage,
+    };
     const { data, rejoinsEmpty } = getFaultModel(protocol, options);
     const recoversAll = data === 'disk' && rejoinsEmpty === true;
     return {
@@ -53,7 +62,7 @@ export default {
       createTarget: (plan, run) => createTarget(plan, run, protocol),
       findBug: (name) => getBug(protocol, name),
       warnings: (plan) => [
-        ...scheduleWarnings(plan, protocol),
+        ...scheduleWarnings({ ...plan, options: { ...plan.options, ...storage } }, protocol),
         ...hiddenBugWarnings(plan, protocol),
       ],
       gatherTrace: ({ nodes, trace }, { name, ...run }) =>

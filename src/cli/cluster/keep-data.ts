@@ -7,13 +7,13 @@ import { getStartScript, moveDataAside } from '../../cluster/state/saved-data.ts
 import { FILES } from '../../cluster/state/state-directory.ts';
 import type { SupervisorClient } from '../../cluster/supervisor/supervisor-client.ts';
 import type { ClusterDescription } from '../../cluster/supervisor/supervisor-config.ts';
+import { keepsOnlyMemory } from '../../cluster/target/replica-storage.ts';
 import { restoreTarget } from '../../cluster/target/restore-target.ts';
 import type { NodeInfo } from '../../cluster/target/node-info.ts';
 import { isReplica } from '../../cluster/target/target-spec.ts';
 import { keyCount } from '../../kv/server/client-info.ts';
 import { fetchStatus, sendCommand } from '../../kv/target/replica-admin.ts';
 import type { ReplicaTargetOptions } from '../../kv/target/replica.ts';
-import { keepsOnlyMemory } from './last-copy.ts';
 import { nameFlag } from './status-text.ts';
 
 const READ_TIMEOUT_MS = 2_000;

@@ -1,6 +1,6 @@
 /** Detects a kill that would lose the data of a store that keeps it only in memory. */
-import type { NodeStatus } from '../../base/operation.ts';
 import { fetchStatus, withSupervisor } from '../../cluster/supervisor/with-supervisor.ts';
+import { mayLoseData } from '../../cluster/target/replica-storage.ts';
 import { restoreTarget } from '../../cluster/target/restore-target.ts';
 import { selectNodes } from './select-nodes.ts';
 import { latestStatus } from './view-text.ts';
@@ -21,7 +21,7 @@ export async function confirmKill(
   if (target?.status === undefined) return;
   const live = nodes.filter(({ state }) => state !== 'down');
   const statuses = await Promise.all(live.map((node) => fetchStatus(target, node)));
-  if (target.survives?.data !== 'memory' && !statuses.some(keepsOnlyMemory)) return;
+  if (!mayLoseData(target, statuses)) return;
   const { members = [], copying = [] } = latestStatus(statuses) ?? {};
   // A view may still list the previous incarnation of a restarted node. Nothing is known about a silent node.
   const hasCopy = statuses.map(
@@ -37,9 +37,4 @@ export async function confirmKill(
   await confirm(
     `kill ${names}: the data is only in memory, and no other node is known to have a copy, so all of it may be lost`,
   );
-}
-
-/** A Hermes or CRAQ replica that an earlier build has started is not durable, whatever its protocol declares today. */
-export function keepsOnlyMemory(status: NodeStatus | undefined): boolean {
-  return status?.acceptors !== undefined && status.facts?.['storage'] !== 'disk';
 }

@@ -3,7 +3,7 @@ import { UserError } from '../../base/user-error.ts';
 import { UNKNOWN_SYSTEM } from './client-program.ts';
 import type { Subject } from '../plan/subject.ts';
 import type { Target } from '../../cluster/target.ts';
-import { loadBuiltInStore } from '../../cluster/target/built-in-store.ts';
+import { type ClusterStorage, loadBuiltInStore } from '../../cluster/target/built-in-store.ts';
 import { isUrl } from '../../cluster/target/address.ts';
 import { loadUrlTarget } from '../../cluster/target/url-target.ts';
 import { configureTarget } from '../../cluster/target/configure-target.ts';
@@ -15,7 +15,7 @@ import type { Loaded } from '../../base/modules/user-module.ts';
 /** The `--target` names that select the built-in store. `replica` occurs in older plans. */
 export const BUILT_IN_STORE: readonly string[] = ['hermes', 'replica'];
 
-export async function resolveSubject(request: PlanRequest): Promise<Subject> {
+export async function resolveSubject(request: PlanRequest & ClusterStorage): Promise<Subject> {
   const { system, protocol, client, address } = request;
   if (system !== undefined && !BUILT_IN_STORE.includes(system))
     return wrapTarget(await loadTarget(system, request.objects), request);

@@ -215,6 +215,7 @@ function resolveWithCluster(
     ...(request.system === undefined && clusterFlags.address !== undefined && clusterFlags),
     system: request.system ?? clusterFlags.system,
     protocol: request.protocol ?? clusterFlags.protocol,
+    isInMemory: clusterFlags.isInMemory,
   };
   return (
     extensions.find((each) => each.resolveSubject)?.resolveSubject?.(complete) ??
