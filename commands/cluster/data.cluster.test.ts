@@ -1,5 +1,5 @@
 /** No cluster command loses data, or leaves a fault or a node that does not serve, without saying so. */
-import { existsSync } from 'node:fs';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, expect, test } from 'vitest';
 import { stopAllClusters } from '../../src/cli/cluster/down.ts';
@@ -22,12 +22,25 @@ test('down deletes an empty store, and moves any other aside', async () => {
   await expectSavedKey(await run('down'), 3);
 });
 
-test('the data outlasts a crash of the supervisor (nightly)', async () => {
-  await startWithKey('--protocol raft --nodes 1');
-  process.kill((await listClusters())[0]!.pid, 'SIGKILL');
-  await eventually(async () => findClusterProcesses(state.root).length === 0);
-  await expectSavedKey(await run('status'), 1);
+test('a down that could not move the data aside can be repeated (nightly)', async () => {
+  await startWithKey('--nodes 3');
+  const saved = join(state.root, '.saved');
+  rmSync(saved, { recursive: true, force: true });
+  writeFileSync(saved, '');
+  expect(await run('down')).toMatch(/^254 .*could not be moved aside.*To retry/s);
+  rmSync(saved);
+  await expectSavedKey(await run('down'), 2);
 });
+
+test.each(['SIGKILL', 'SIGTERM'])(
+  'the next command names the data after a %s of the supervisor (nightly)',
+  async (signal) => {
+    await startWithKey('--nodes 1');
+    process.kill((await listClusters())[0]!.pid, signal);
+    await eventually(async () => findClusterProcesses(state.root).length === 0);
+    await expectSavedKey(await run('status'), 1);
+  },
+);
 
 test('a kill of the last copy in memory needs --yes, and a restart then fails', async () => {
   await startWithKey('--time-scale 2 --option durable=false');

@@ -5,6 +5,7 @@ import { shellQuote } from '../../base/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
 import { getStartScript, moveDataAside } from '../../cluster/state/saved-data.ts';
 import { FILES } from '../../cluster/state/state-directory.ts';
+import { injectFault, manualFault } from '../../cluster/supervisor/faults.ts';
 import type { SupervisorClient } from '../../cluster/supervisor/supervisor-client.ts';
 import type { ClusterDescription } from '../../cluster/supervisor/supervisor-config.ts';
 import { keepsOnlyMemory } from '../../cluster/target/replica-storage.ts';
@@ -48,9 +49,14 @@ export async function keepData(
   const statuses = await Promise.all(
     members.map((node) => fetchStatus(node, signal).catch(() => undefined)),
   );
-  if (medium === 'memory' || statuses.some(keepsOnlyMemory)) return { lost: true };
+  // Once a replica of an earlier build has been restarted, it has the data on disk.
+  const isOnDisk = statuses.some((status) => status !== undefined && !keepsOnlyMemory(status));
+  if (medium === 'memory' || (statuses.some(keepsOnlyMemory) && !isOnDisk)) return { lost: true };
   try {
-    await Promise.all(nodes.map((node) => supervisor.call('retire', { node: node.name })));
+    // Killed nodes remain members, so that a retry after a failure or Ctrl-C finds their data too.
+    const kill = ({ name: node }: NodeInfo): Promise<unknown> =>
+      injectFault(supervisor, manualFault({ kind: 'kill', nodes: [node] }));
+    await Promise.all(nodes.filter(({ state }) => state !== 'down').map(kill));
     mkdirSync(getDataRoot(description), { recursive: true, mode: 0o700 });
     if (nodes.some((node) => node.socket === undefined)) await supervisor.call('fetchData', {});
     writeStartScript(description);

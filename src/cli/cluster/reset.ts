@@ -5,7 +5,7 @@
  * the cluster restarts it without data, after all members have lost their memory or a majority of acceptors have lost
  * their disks.
  */
-import { count, duration } from '../../base/format.ts';
+import { duration, plural } from '../../base/format.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { ClusterDescription } from '../../cluster/supervisor/supervisor-config.ts';
@@ -55,7 +55,7 @@ function assessImpact(
   const keys = Math.max(0, ...serving.map((status) => status?.keys['all'] ?? 0));
   const votes = statuses.filter((status) => status?.vote === 'yes').length;
   if (serving.length > 0)
-    return { keys, risk: `it serves ${count(keys)} keys, and all of them will be lost` };
+    return { keys, risk: `it serves ${plural(keys, 'key')}, and all of its data will be lost` };
   const isLost = statuses.some((status) => status?.state === 'lost');
   if (isOnDisk && !isLost)
     return {

@@ -8,14 +8,17 @@ export function getStartScript(data: string): string {
   return join(data, 'start.sh');
 }
 
+export function hasDataToKeep(clusterDir: string): boolean {
+  return existsSync(getStartScript(join(clusterDir, 'data')));
+}
+
 /** Moves the data of a stopped cluster to `STATE/.saved`, unless it is disposable, and returns its new path. */
 export function moveDataAside(clusterDir: string): string | undefined {
-  const data = join(clusterDir, 'data');
-  if (!existsSync(getStartScript(data))) return undefined;
+  if (!hasDataToKeep(clusterDir)) return undefined;
   const time = new Date().toISOString().replaceAll(/[-:]/g, '');
   const saved = join(dirname(clusterDir), '.saved', `${basename(clusterDir)}-${time}`);
   mkdirSync(dirname(saved), { recursive: true, mode: 0o700 });
-  renameSync(data, saved);
+  renameSync(join(clusterDir, 'data'), saved);
   return saved;
 }
 

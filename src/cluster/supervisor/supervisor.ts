@@ -1,6 +1,6 @@
 /**
  * The supervisor of a cluster: a detached process that owns all of the cluster's resources and serves commands on a
- * control socket. When it exits, nothing of the cluster remains.
+ * control socket. When it exits, nothing of the cluster remains, except data that may hold the user's keys.
  */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
@@ -22,6 +22,7 @@ import type { Driver, DriverEvent } from '../driver.ts';
 import { matchDeclared } from '../exits/declared-exits.ts';
 import { type ExitEvent, assessExit } from '../exits/assess-exit.ts';
 import { removeClusterDirectory } from '../state/data-directory.ts';
+import { hasDataToKeep } from '../state/saved-data.ts';
 import { FILES } from '../state/state-directory.ts';
 import { killGroups } from '../watchdog.ts';
 import { ActiveFaults } from './active-faults.ts';
@@ -173,7 +174,8 @@ export class Supervisor {
     await killGroups();
     this.#server?.close();
     try {
-      removeClusterDirectory(this.#config.dir);
+      // If a signal ends the supervisor, the next command moves the user's data aside, because only it can report that.
+      if (!hasDataToKeep(this.#config.dir)) removeClusterDirectory(this.#config.dir);
     } catch (error) {
       leftovers.push(`${this.#config.dir}: ${(error as Error).message}`);
     }
