@@ -28,7 +28,8 @@ export async function changeMembers(
     nemesis,
     `export default { name: 'one', schedule: () => ${JSON.stringify(faults)} };`,
   );
-  const load = `--time-limit ${seconds} --rate 200 --concurrency 3 --keys 2`;
+  // A time limit would leave a busy machine too few updates for a pass.
+  const load = `--ops ${Math.round(100 * seconds)} --rate 100 --concurrency 3 --keys 2`;
   const flags = `--seed 1 ${load} --json`.split(' ');
   const argv = ['fuzz', '--target', TARGET, '--nemesis', nemesis, '--store', dir, ...flags];
   const env = { BEHAVIOUR: behaviour.join(), PGPASSWORD: 'correct-horse-battery' };

@@ -21,7 +21,10 @@ test('a programming error after a removal is a crash', async () => {
 test('another exception makes the pass weak, and is quoted without its secret', async () => {
   const results = await changeMembers(dir, ['throws'], { shape: 'leave' });
   const text = 'n2 exited during a change of its membership (code 1): "Error: removed with ***"';
-  expect(results).toMatchObject({ valid: true, excusedExits: [{ text, count: 1, weak: true }] });
+  expect(results, results.why).toMatchObject({
+    valid: true,
+    excusedExits: [{ text, count: 1, weak: true }],
+  });
   expect(results.weakReason).toContain(text);
   const report = readFileSync(join(dir, 'latest/report.html'), 'utf8');
   expect(report).toMatch(/<h1>.*\(weak\)<\/h1>[^]*<dt>exits<\/dt>/);
