@@ -21,6 +21,16 @@ const APPLICATION = String.raw`http.createServer(({ url }, response) => {
     .resume()
     .write('POST ' + url + ' HTTP/1.0\r\n\r\n');
 }).listen(80)`;
+/** It responds with the way in which its last idle connection to the store ended. */
+const LISTENER = `let result = 'answered';
+(function dial() {
+  net.connect(80, 'store')
+    .on('error', ({ code }) => (result = code))
+    .on('end', () => (result = 'closed'))
+    .on('close', () => setTimeout(dial, 50))
+    .resume();
+})();
+http.createServer((_, response) => response.end(result)).listen(80)`;
 const STORE = 'http.createServer((_, response) => response.end()).listen(80)';
 
 const TEST = `import { defineTest } from '${resolve('dist/src/api.js')}';
@@ -36,16 +46,30 @@ const TEST = `import { defineTest } from '${resolve('dist/src/api.js')}';
     },
   });`;
 
-test.skipIf(problem !== undefined)('a service gets ECONNRESET', { timeout: 600_000 }, async () => {
-  const services = {
-    store: { image: 'node:24-slim', command: ['node', '-e', STORE], expose: [80] },
-    api: { image: 'node:24-slim', command: ['node', '-e', APPLICATION], depends_on: ['store'] },
-  };
-  const file = join(root, 'app.hermes.ts');
-  writeFileSync(file, TEST);
-  writeFileSync(join(root, 'compose.yaml'), JSON.stringify({ services }));
-  await useLocalImages(root);
-  const flags = ['--nemesis', 'steps', '--seed', '1', '--store', join(root, 'runs')];
-  const { code, stdout, stderr } = await start(['fuzz', file, ...flags]).ended;
-  expect(code, stdout + stderr).toBe(0);
-});
+test.skipIf(problem !== undefined).each([
+  ['steps', APPLICATION],
+  ['disconnect:all --aim store --time-limit 8', LISTENER],
+])(
+  'a service gets ECONNRESET with --nemesis %s',
+  { timeout: 600_000 },
+  async (nemesis, application) => {
+    const services = {
+      store: { image: 'node:24-slim', command: ['node', '-e', STORE], expose: [80] },
+      api: { image: 'node:24-slim', command: ['node', '-e', application], depends_on: ['store'] },
+    };
+    const file = join(root, 'app.hermes.ts');
+    writeFileSync(file, TEST);
+    writeFileSync(join(root, 'compose.yaml'), JSON.stringify({ services }));
+    await useLocalImages(root);
+    const flags = [
+      '--nemesis',
+      ...nemesis.split(' '),
+      '--seed',
+      '1',
+      '--store',
+      join(root, 'runs'),
+    ];
+    const { code, stdout, stderr } = await start(['fuzz', file, ...flags]).ended;
+    expect(code, stdout + stderr).toBe(0);
+  },
+);

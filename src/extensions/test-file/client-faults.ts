@@ -32,7 +32,10 @@ function resetClients({ inject, undo }: Injector, network: Network): Injector {
     const count = network.reset(services);
     resets.set(id, (report) => ({
       ...report,
-      counters: { connectionsReset: (report.counters['connectionsReset'] ?? 0) + count },
+      counters: {
+        ...report.counters,
+        connectionsReset: (report.counters['connectionsReset'] ?? 0) + count,
+      },
       bitten: report.bitten || count > 0,
     }));
   };

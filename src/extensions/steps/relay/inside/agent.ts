@@ -47,10 +47,10 @@ function relay(client: Socket, destination: Destination): void {
     client.off('close', abandon);
     server.off('error', refuse);
     const id = nextId++;
-    join(
-      client,
-      send({ type: 'client', id }).once('trailers', () => resetConnection(client)),
-    );
+    const reset = (): void => resetConnection(client);
+    // A stream can only end cleanly, so a reset of the server's side is passed on here, behind the bytes that preceded it.
+    const stream = send({ type: 'client', id }).once('end', () => server.errored && reset());
+    join(client, stream.once('trailers', reset));
     join(server, send({ type: 'server', id, host: destination.host }));
   });
 }
