@@ -68,6 +68,8 @@ export interface FailedAssert {
 export interface FailedPreflight {
   /** The last error of each function that never worked, by a subject such as `the action book`. */
   readonly errors: Readonly<Record<string, string>>;
+  /** The longest stall of hermes' event loop during the calls. */
+  readonly stallMs?: number;
 }
 
 /** The value of the `recovery` event. It lists the actions that succeeded on a fresh key before the faults. */

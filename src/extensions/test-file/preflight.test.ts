@@ -30,7 +30,10 @@ test.each<[string, Partial<Test>]>([
   ['the action add', { actions: { add: reject } }],
   ['observe', { observe: reject }],
 ])('fails if %s never works', async (subject, members) => {
-  expect(await createPreflight(members).run()).toEqual({ errors: { [subject]: 'log in' } });
+  expect(await createPreflight(members).run()).toEqual({
+    errors: { [subject]: 'log in' },
+    stallMs: expect.any(Number),
+  });
 });
 
 test('accepts an action that is rejected on a fresh key, and does not require its recovery', async () => {

@@ -2,6 +2,7 @@
  * Calls the functions of a test alone before its run, on keys that no assertion sees. A test that cannot work then ends
  * within seconds, with the response that shows why.
  */
+import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { raceAbort } from '../../base/aborted.ts';
 import { getOrCreate } from '../../base/get-or-create.ts';
 import { locateAssertion } from '../../base/modules/user-exception.ts';
@@ -56,6 +57,13 @@ export class Preflight {
 
   /** Returns the functions that never work, if the run could test nothing because of them. */
   async run(): Promise<FailedPreflight | undefined> {
+    const delay = monitorEventLoopDelay();
+    delay.enable();
+    const failed = await this.#tryAll().finally(() => delay.disable());
+    return failed && { ...failed, stallMs: Math.round(delay.max / 1e6) };
+  }
+
+  async #tryAll(): Promise<FailedPreflight | undefined> {
     const { actions } = this.#options;
     for (const action of actions) await this.#tryAlone(action);
     // An action may need another one, an uncommon input, or a service that takes longer to start.

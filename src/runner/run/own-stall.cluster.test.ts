@@ -1,5 +1,5 @@
 import { writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { start } from '../../cli/start.case.ts';
 import { usePrivateStateDirectory } from '../../cluster/lab.case.ts';
@@ -39,4 +39,26 @@ test('a run that tests too little while hermes is blocked names the stall', asyn
     valid: 'unknown',
     why: expect.stringContaining('hermes itself stalled for up to'),
   });
+});
+
+test('first calls that time out while hermes is blocked name the stall (nightly)', async () => {
+  const file = join(dir, 'blocked.hermes.ts');
+  writeFileSync(
+    file,
+    `import { defineTest } from '${resolve('dist/src/api.js')}';
+    const wait = () => new Promise((resolve) => setTimeout(resolve, 30));
+    export default defineTest({
+      timeout: '500ms',
+      actions: {
+        async add() {
+          await wait();
+          Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 700);
+          await wait();
+        },
+      },
+      always: { 'none fails': ({ failed }) => failed.length === 0 },
+    });`,
+  );
+  const { stdout } = await start(['fuzz', file, '--store', dir, '--json']).ended;
+  expect(JSON.parse(stdout).why).toMatch(/never succeeded.*hermes itself stalled for up to/);
 });

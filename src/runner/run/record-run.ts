@@ -1,7 +1,5 @@
 /** Runs a plan on a started system, and writes its history and its node events. */
 import { monitorEventLoopDelay } from 'node:perf_hooks';
-import { describeOwnStall } from '../../base/own-stall.ts';
-import { UserError } from '../../base/user-error.ts';
 import { raceAbort } from '../../base/aborted.ts';
 import { OnlineChecker } from '../../checkers/online/online-checker.ts';
 import { openWriter } from '../../history/batch-writer.ts';
@@ -129,11 +127,6 @@ export async function recordRun(
       complete,
       attempts,
     };
-  } catch (error) {
-    // The first calls of a test file end the run if they time out.
-    const stall = describeOwnStall(summarizeDelay(delay).maxMs);
-    if (stall === undefined || !(error instanceof UserError)) throw error;
-    throw new UserError(error.message, `${error.hint ?? ''} ${stall}`.trim());
   } finally {
     removeAbortListener();
     delay.disable();
