@@ -53,9 +53,9 @@ test('the effect of each exit in each circumstance', () => {
     restart    note       note       note       note       weak       weak       weak       weak       crash      crash      crash      crash      crash
     completion note       crash      crash      crash      crash      crash      crash      crash      crash      crash      crash      crash      crash
     spared     note       note       note       note       weak       weak       weak       weak       weak       weak       weak       weak       weak
-    abort      unknown    unknown    unknown    unknown    unknown    unknown    unknown    unknown    crash      unknown    unknown    crash      crash
-    port       unknown    unknown    unknown    unknown    unknown    unknown    unknown    unknown    crash      unknown    unknown    crash      crash
-    clock      unknown    unknown    unknown    unknown    unknown    unknown    unknown    unknown    crash      unknown    unknown    crash      crash
+    abort      unknown    unknown    unknown    unknown    unknown    unknown    unknown    unknown    crash      unknown    unknown    unknown    crash
+    port       unknown    unknown    unknown    unknown    unknown    unknown    unknown    unknown    crash      unknown    unknown    unknown    crash
+    clock      unknown    unknown    unknown    unknown    unknown    unknown    unknown    unknown    crash      unknown    unknown    unknown    crash
     knobs      weak       weak       weak       crash      crash      weak       weak       weak       crash      crash      crash      crash      crash
     "
   `);

@@ -1,13 +1,12 @@
 /** Decides what an unexpected exit means for the verdict. Other code only reports circumstances, and restarts processes. */
 import type { NodeName } from '../../base/operation.ts';
 import {
+  classifyAtWorst,
   classifyExit,
   type ExitStatus,
-  getTail,
   SEVERITIES,
   type Severity,
 } from './classify-exit.ts';
-import { hasTrace, namesDeliberateError } from './failure-reports.ts';
 
 export type Effect = 'note' | 'weak' | 'unknown' | 'crash';
 
@@ -54,18 +53,12 @@ export interface ExcusedExit extends Exit {
 
 export type ExitEvent = ExcusedExit | (Exit & { readonly type: 'exit' });
 
-/**
- * A stack trace may report a crash in a form that hermes does not recognize. It therefore makes a note weak, unless the
- * circumstance would excuse the worst that it may stand for.
- */
+/** A note becomes weak unless the circumstance would also excuse the worst that the exit may stand for. */
 export function getEffect(circumstance: Circumstance, exit: ExitStatus): Effect {
-  const row = EXIT_TABLE[circumstance];
-  const column = SEVERITIES.indexOf(classifyExit(exit));
-  if (row[column] !== 'note') return row[column] as Effect;
-  const isAllowed = (severity: Severity): boolean => row[SEVERITIES.indexOf(severity)] === 'note';
-  const tail = getTail(exit);
-  const isDeliberate = column >= SEVERITIES.indexOf('exception') || namesDeliberateError(tail);
-  return !hasTrace(tail) || isAllowed(isDeliberate ? 'fatal' : 'bug') ? 'note' : 'weak';
+  const lookUp = (severity: Severity): Effect =>
+    EXIT_TABLE[circumstance][SEVERITIES.indexOf(severity)] as Effect;
+  const effect = lookUp(classifyExit(exit));
+  return effect === 'note' && lookUp(classifyAtWorst(exit)) !== 'note' ? 'weak' : effect;
 }
 
 /** Adds circumstances to an exit, and returns the event that reports it. */

@@ -105,3 +105,37 @@ test.each([
   const line = JSON.stringify({ level: 'fatal', error: 'failed', stacktrace: `f\n\t${frame}` });
   expect(getEffect('membership', exit([line]))).toBe(effect);
 });
+
+test.each([
+  [
+    101,
+    "thread 'main' panicked at a.rs:3:1:\nrange end index 7 out of range for slice of length 2",
+    'crash',
+  ],
+  [101, "thread 'main' panicked at a.rs:3:1:\nchecksum mismatch", 'note'],
+  [2, 'panic: send on closed channel\n\ngoroutine 1 [running]:', 'crash'],
+  [2, 'SIGBUS: bus error\n\ngoroutine 1 [running]:\nmain.f()\n\t/a.go:1 +0x1', 'note'],
+  [
+    134,
+    "terminate called after throwing an instance of 'std::out_of_range'\n  what():  vector::_M_range_check: 3",
+    'crash',
+  ],
+  [1, 'java.io.EOFException\n\tat Log.load(Log.java:3)', 'note'],
+  [1, 'Traceback (most recent call last):\n  File "a.py", line 3, in load\nEOFError', 'note'],
+  [1, "undefined method `x' for nil:NilClass\na.rb:1:in `load'", 'weak'],
+  [1, '╭─ Traceback (most recent call last) ─╮\n│ in load:3 │\n╰─╯\nTypeError: x', 'weak'],
+  [255, 'IOError: retrying\nCan\'t call method "x" on an undefined value at a.pl line 1.', 'weak'],
+  [1, `[ERROR] mysqld got signal 11 ;${'\nMax open files 1024'.repeat(30)}`, 'weak'],
+])('after file damage, code %i with the log %j gives a %s', (code, text, effect) => {
+  const output = text.split('\n');
+  expect(getEffect('damage', { ...exit(output.slice(-20), code), output })).toBe(effect);
+});
+
+test('a panic is quoted instead of the advice that follows it', () => {
+  const log = [
+    "thread 'main' panicked at a.rs:3:1:",
+    'no quorum',
+    'note: run with RUST_BACKTRACE=1',
+  ];
+  expect(quoteError(exit(log, 101))).toContain('a.rs:3:1');
+});

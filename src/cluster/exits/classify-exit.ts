@@ -1,6 +1,13 @@
 /** Classifies how a process has ended, from its status and its log alone. */
 import { truncate } from '../../base/truncate.ts';
-import { isBugPanic, listPanics, LOGGED_ASSERTION, type Log } from './failure-reports.ts';
+import {
+  hasTrace,
+  isBugPanic,
+  listPanics,
+  LOGGED_ASSERTION,
+  type Log,
+  namesDeliberateError,
+} from './failure-reports.ts';
 import { findInDotNet, findUncaught, type Uncaught } from './find-uncaught.ts';
 
 export interface ExitStatus {
@@ -14,7 +21,7 @@ export interface ExitStatus {
   readonly isPid1?: boolean;
 }
 
-/** A `fatal` exit is a deliberate stop, and a `bug` is a programming error or a memory fault. A `suspect` one may be either. */
+/** A `fatal` exit is a deliberate stop, and a `bug` is a programming error or a memory fault. A `suspect` one is a failed assertion, which may be either. */
 export const SEVERITIES = [
   'clean',
   'error',
@@ -43,17 +50,32 @@ export function classifyExit(exit: ExitStatus): Severity {
   const status = signal ?? code;
   if (code === 0) return 'clean';
   if (SHUTDOWN_SIGNALS.includes(status)) return 'error';
-  if (MEMORY_FAULTS.includes(status) && !mayBeAbort(exit)) return 'bug';
   if (mayBeAbort(exit) || BUS_ERRORS.includes(status)) {
     // The JVM, glibc and the sanitizers abort after they have reported a memory fault.
     const reported = listPanics(output).some(isBugPanic) ? 'bug' : findUncaught(output)?.severity;
     if (reported === 'bug' || reported === 'suspect') return reported;
-    if (isSignalled(exit) && findCause(exit) !== undefined) return 'exception';
-    return MEMORY_FAULTS.includes(status) ? 'suspect' : 'fatal';
+    return isSignalled(exit) && findCause(exit) !== undefined ? 'exception' : 'fatal';
   }
+  if (MEMORY_FAULTS.includes(status)) return 'bug';
   const hasAssertion = getTail(exit).some((line) => LOGGED_ASSERTION.test(line));
   const isAbnormal = code === null || isSignalled(exit) || hasAssertion;
   return findCause(exit)?.severity ?? (isAbnormal ? 'abnormal' : 'error');
+}
+
+/** Returns the worst that an exit may stand for, because its log may report a crash in a form that hermes does not recognize. */
+export function classifyAtWorst(exit: ExitStatus): Severity {
+  const { log, output = log } = exit;
+  const severity = classifyExit(exit);
+  if (severity === 'bug' || severity === 'suspect') return severity;
+  if (severity === 'fatal' && MEMORY_FAULTS.includes(exit.signal ?? exit.code)) return 'bug';
+  // A signal handler may print a long report, and then exit with an ordinary code.
+  if (listPanics(output).some(isBugPanic)) return 'bug';
+  const tail = getTail(exit);
+  if (!hasTrace(tail)) return severity;
+  const reported = severity === 'fatal' ? severity : findUncaught(output)?.severity;
+  return reported === 'exception' || reported === 'fatal' || namesDeliberateError(tail)
+    ? 'fatal'
+    : 'bug';
 }
 
 /** Returns whether a signal has ended the process that it cannot have sent on purpose. */
@@ -62,7 +84,7 @@ export function isInvoluntary(exit: ExitStatus): boolean {
 }
 
 /** Returns the last lines of the process that has exited. */
-export function getTail({ log, output = log }: ExitStatus): Log {
+function getTail({ log, output = log }: ExitStatus): Log {
   return output.slice(-log.length);
 }
 
@@ -74,7 +96,11 @@ export function findExitError(exit: ExitStatus): string | undefined {
 /** Returns a colon and the line that best explains an exit, or nothing if the exit was clean or silent. */
 export function quoteError(exit: ExitStatus): string {
   const log = getTail(exit);
-  const line = findExitError(exit) ?? findError(log) ?? log.findLast((each) => /^\S/.test(each));
+  const line =
+    findExitError(exit) ??
+    listPanics(exit.output ?? log).at(-1)?.[0] ??
+    findError(log) ??
+    log.findLast((each) => /^\S/.test(each));
   return exit.code === 0 || line === undefined ? '' : `: "${truncate(line, MAX_QUOTE_LENGTH)}"`;
 }
 

@@ -26,6 +26,8 @@ export const DEFAULT_PANIC_PATTERNS: readonly RegExp[] = [
   // These patterns match JVM crashes and failed Java assertions.
   /^# A fatal error has been detected by the Java Runtime Environment/,
   /^(?:Exception in thread "[^"]*" )?java\.lang\.AssertionError\b/,
+  // Ruby aborts after this line and hundreds of others, so its exit alone looks deliberate.
+  /: \[BUG\] Segmentation fault at /,
   // These patterns match the C and C++ aborts of glibc, musl, BSD, the stack protector and libstdc++.
   /: Assertion [`'].*' failed\.$/,
   /^Assertion failed: .*(?:, line \d+\.|: \d+\))$/,
@@ -46,7 +48,7 @@ export const DEFAULT_PANIC_PATTERNS: readonly RegExp[] = [
  */
 export const FATAL_PATTERNS: readonly RegExp[] = [
   // These patterns match the fatal signals of Go and the heap errors of glibc.
-  /^SIG(?:SEGV: segmentation violation|ILL: illegal instruction|ABRT: abort)$/,
+  /^SIG(?:SEGV: segmentation violation|ILL: illegal instruction|BUS: bus error|ABRT: abort)$/,
   HEAP_ERROR,
   // These patterns match a segmentation fault as dash, Python, Bash and MySQL report it.
   /^(?:Fatal Python error: )?Segmentation fault(?: \(core dumped\))?$/,
@@ -60,8 +62,10 @@ const BUG_CLASS =
 /** These patterns match the panics that report a programming error or a memory fault. */
 const BUG_PANICS: readonly RegExp[] = [
   /runtime error: |DATA RACE|Sanitizer: |\*\*\* .* detected \*\*\*/,
-  /^fatal error: (?:concurrent map|stack overflow)|^panic: (?:interface conversion|assignment to entry in nil map)/,
-  /has overflowed its stack|(?:^|')(?:index out of bounds: the len|attempt to \w+ (?:with overflow|by zero))/,
+  /^fatal error: (?:concurrent map|stack overflow|all goroutines are asleep)/,
+  /^panic: (?:interface conversion|assignment to entry in nil map|(?:send on|close of) \w+ channel)/,
+  /has overflowed its stack|(?:^|')attempt to [\w ]+ (?:with overflow|by zero|of zero)/,
+  /(?:^|')(?:index out of bounds: the len|range \w+ index \d+ out of range)|::_M_range_check: /,
   /\bSIG(?:SEGV|ILL|FPE)\b|Segmentation fault|\bsignal:? 11\b/,
   HEAP_ERROR,
 ];
@@ -73,18 +77,20 @@ const EXPECTED_TYPE_ERROR =
 export const LOGGED_ASSERTION = /^(?!\s|.*AssertionError).*assert(?:ion)?\b/i;
 /** These patterns match the frames of any language, and the lines that begin or end a stack trace. */
 const FRAMES: readonly RegExp[] = [
-  /^\s(?:\s*at \S|.*(?:\w\.[a-z]+:\d|\bline \d))/,
+  /^[\s│](?:\s*at \S|.*(?:\w\.[a-z]+:\d|\bline \d))|:\d+:in [`']/,
   // Go's loggers attach their caller's stack to every fatal error, so in a JSON string only that of a panic counts.
   /\\n(?:\\t| +)(?:at |File |\S*runtime\/panic\.go)/,
   /^\s*(?:#\d+ +\S|\d+: +(?:0x|\S+::)|in (?:function|call from) |(?:Raised at|Called from) )/,
   /\[0x[\da-f]+\]$|\{line, ?\d+\}| at \S+ line \d+|^Node\.js v\d/,
-  /(?:stack ?trace|backtrace|traceback|call ?stack)\b.{0,30}:\s*$/i,
+  /(?:stack ?trace|backtrace|traceback|call ?stack)\b.{0,30}(?::\s*$|─)/i,
 ];
-/** These patterns match the first frames of a stack trace or the first nested properties of Node's error, and then the others. */
+/** These patterns match the first frames, goroutines or nested properties of a report, and then the others. */
 const LONG_TRACES: readonly RegExp[] = [
   /^((?:[ \t]+(?:at|from) .*\n){4})(?:[ \t]+(?:at|from) .*\n)+/gm,
   /^(([ |]*) {2}File ".*\n(?:\2 {2}.*\n){8})(?:\2 {2}.*\n)+(?=\2 {2}File ")/gm,
   /^((?: {4,}[^\s|+].*\n){20})(?: {4,}[^\s|+].*\n)+/gm,
+  /^((?:\S.*\n\t\S+:\d+\b.*\n){4})(?:\S.*\n\t\S+:\d+\b.*\n)+/gm,
+  /^(goroutine \d+ .*\n(?:\S.*\n\t.*\n|\.{3}.*\n)+)(?:\ngoroutine \d+ .*\n(?:\S.*\n\t.*\n|\.{3}.*\n)+)+/gm,
 ];
 
 /** Omits the middle frames of long stack traces, so that the end of a log still has their errors. */
@@ -122,19 +128,26 @@ export function isBugError(error: string): boolean {
 
 /** Returns whether the lines have stack frames, a failed assertion or a panic. */
 export function hasTrace(log: Log): boolean {
-  return (
-    listPanics(log).length > 0 ||
-    log.some((line) => matchesAny([...FRAMES, LOGGED_ASSERTION], line))
-  );
+  return listPanics(log).length > 0 || log.some(isTraceLine);
 }
 
-/** Returns whether the lines name an error, a failed assertion or a panic, and nothing that may be a programming error. */
+/**
+ * Returns whether the last trace is that of an error, a failed assertion or a panic, and nothing suggests a programming error.
+ * Only a line beside the frames can name it, because a server logs other errors during every fault.
+ */
 export function namesDeliberateError(log: Log): boolean {
-  const isNamed = (line: string): boolean =>
-    matchesAny([/(?:Error|Exception): |"error":/, LOGGED_ASSERTION], line);
+  const end = log.findLastIndex(isTraceLine) + 1;
+  const isUnindented = (line: string): boolean => /^\S/.test(line);
+  const adjacent = [log.slice(0, end).findLast(isUnindented), log.slice(end).find(isUnindented)];
+  const isNamed = (line = ''): boolean =>
+    matchesAny([/(?:Error|Exception)(?:: |$)|"error":/, LOGGED_ASSERTION], line);
   const mayBeBug = (line: string): boolean =>
     matchesAny([BUG_CLASS, ...BUG_PANICS], line) && !EXPECTED_TYPE_ERROR.test(line);
-  return (log.some(isNamed) || listPanics(log).length > 0) && !log.some(mayBeBug);
+  return (adjacent.some(isNamed) || listPanics(log).length > 0) && !log.some(mayBeBug);
+}
+
+function isTraceLine(line: string): boolean {
+  return matchesAny([...FRAMES, LOGGED_ASSERTION], line);
 }
 
 function matchesAny(patterns: readonly RegExp[], line: string): boolean {

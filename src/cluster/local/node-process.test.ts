@@ -115,6 +115,10 @@ test('the end of a log keeps the error that precedes a long stack trace', () => 
   expect(lastLines(join(dir, 'log'))).toEqual(['started', error, frame, frame, frame, frame]);
 });
 
+function formatGoroutines(count: number, frames: number): string {
+  return `\ngoroutine 1 [select]:\n${'main.f()\n\t/a.go:1 +0x1\n'.repeat(frames)}`.repeat(count);
+}
+
 test.each([
   [
     'Python',
@@ -127,6 +131,11 @@ test.each([
   [
     'Node',
     `  ^\nTypeError: x {\n  client: {\n${'    key: 1,\n'.repeat(300)}  }\n}\nNode.js v24.0.0\n`,
+  ],
+  ['Go', `SIGSEGV: segmentation violation\n${formatGoroutines(50, 9)}\n${'rax 0x0\n'.repeat(21)}`],
+  [
+    'Go after a dump',
+    `${formatGoroutines(3, 1)}panic: runtime error: x\n${formatGoroutines(1, 100)}`,
   ],
 ])('a long trace of %s still shows its programming error', (_, text) => {
   const dir = mkdtempSync(join(tmpdir(), 'hermes-node-'));

@@ -6,7 +6,7 @@ import {
   formatStatus,
   quoteError,
 } from '../../cluster/exits/classify-exit.ts';
-import type { ExcusedExit } from '../../cluster/exits/assess-exit.ts';
+import { type ExcusedExit, getEffect } from '../../cluster/exits/assess-exit.ts';
 import type { TimedExit } from './run-record.ts';
 
 export interface LostHost {
@@ -24,10 +24,11 @@ export interface ExitGroup {
   readonly count: number;
   /** Whether they make a pass weak. */
   readonly weak: boolean;
+  /** Whether they may be bugs, and so would stay weak if `mayExit` listed their service or their code. */
+  readonly mayBeBug?: true;
 }
 
 const MAX_WEAK_EXITS = 3;
-const REMEDY = 'fix the error, or list it in "mayExit" if the exit is by design';
 
 export function groupExits(exits: readonly ExcusedExit[] = []): ExitGroup[] {
   const groups = Map.groupBy(exits, (exit) => `${exit.effect} ${describeExit(exit)}`);
@@ -37,6 +38,7 @@ export function groupExits(exits: readonly ExcusedExit[] = []): ExitGroup[] {
       text: describeExit(exit) + (isRoutine(exit) ? '' : quoteError(exit)),
       count: same.length,
       weak: exit.effect === 'weak',
+      ...(exit.effect === 'weak' && getEffect('listed', exit) !== 'note' && { mayBeBug: true }),
     };
   });
 }
@@ -58,9 +60,13 @@ export function formatExitGroup({ text, count }: ExitGroup): string {
 
 /** Returns why the exits make a pass weak, if they do. */
 export function explainWeakExits(groups: readonly ExitGroup[] = []): string | undefined {
-  const texts = groups.filter(({ weak }) => weak).map(({ text }) => text);
-  if (texts.length === 0) return undefined;
-  return `${texts.slice(0, MAX_WEAK_EXITS).join(', and ')} (${REMEDY})`;
+  const shown = groups.filter(({ weak }) => weak).slice(0, MAX_WEAK_EXITS);
+  if (shown.length === 0) return undefined;
+  const remedy = shown.every(({ mayBeBug }) => mayBeBug)
+    ? 'exit with a code and without a stack trace'
+    : 'list it in "mayExit"';
+  const texts = shown.map(({ text }) => text).join(', and ');
+  return `${texts} (fix the error, or ${remedy} if the exit is by design)`;
 }
 
 export function listLostHosts(exits: readonly TimedExit[]): LostHost[] {

@@ -18,6 +18,7 @@ test.each([
   'Assertion failed: index > 0 (log.c: append: 3)',
   '==7==ERROR: AddressSanitizer: heap-use-after-free on address 0x602000000010',
   'log.c:3:9: runtime error: signed integer overflow',
+  'store.rb:3: [BUG] Segmentation fault at 0x0000000000000000',
   '2026-01-01 00:00:00.000 UTC [7] LOG:  server process (PID 9) was terminated by signal 11: Segmentation fault',
 ])('%s is a panic', async (line) => {
   expect(await find(`started\n${line}\nnext`)).toMatchObject({

@@ -15,7 +15,11 @@ describe('valid views', () => {
     ['a removal', one, nextView(one, [ref(0), ref(1)])],
     ['a replacement in one view', one, two],
     ['a sweep', one, sweepView(one)],
-    ['heirs of all members', one, { ...nextView(one, [ref(0, 2), ref(1, 2)]), gen: { 0: 1, 1: 1 } }],
+    [
+      'heirs of all members',
+      one,
+      { ...nextView(one, [ref(0, 2), ref(1, 2)]), gen: { 0: 1, 1: 1 } },
+    ],
     ['a promotion', two, nextView(two, [ref(0), ref(1), ref(2, 2)])],
     ['the removal of a shadow', two, nextView(two, [ref(0), ref(1)])],
     [
@@ -43,7 +47,12 @@ describe('invalid views', () => {
       { ...nextView(one, [ref(0, 2)]), gen: { 0: 2 } },
       /heir of n1 has another generation/,
     ],
-    ['an heir of a shadow', two, nextView(two, [ref(0), ref(2, 3)]), /without having been a shadow/],
+    [
+      'an heir of a shadow',
+      two,
+      nextView(two, [ref(0), ref(2, 3)]),
+      /without having been a shadow/,
+    ],
     ['a full member that becomes a shadow', one, nextView(one, [ref(0)], [ref(1)]), /demoted/],
     [
       'two incarnations of one id',
