@@ -55,8 +55,10 @@ export async function convertHistory(
   const conversion: Conversion = isLiteral ? input : importForConversion(input, job, reading);
   const converted = conversion.history;
   const lines = serializeHistory(converted, format);
-  if (conversion.omitsHeader && format === 'jsonl') lines[Symbol.iterator]().next();
-  await writeAtomically(out, lines);
+  await writeAtomically(
+    out,
+    conversion.omitsHeader && format === 'jsonl' ? omitHeader(lines) : lines,
+  );
   const notes = [
     ...input.notes,
     ...[...reading.choices.values()].map(
@@ -66,6 +68,13 @@ export async function convertHistory(
     ...(format === 'jsonl' ? [] : noteLostSettings(out, conversion)),
   ];
   return { file: located.history, out, format, events: converted.events.length, notes };
+}
+
+/** The first event then ends with a tab, which readers ignore, so that `checkOutput` still recognizes the file. */
+function* omitHeader(lines: Iterable<string>): Iterable<string> {
+  let lineNumber = 0;
+  for (const line of lines)
+    if (lineNumber++ > 0) yield lineNumber === 2 ? `${line.trimEnd()}\t\n` : line;
 }
 
 /**
