@@ -24,6 +24,13 @@ test('the licence and notice files of a package are included, and our own module
   );
 });
 
+test('packages with the same notice share it', () => {
+  const modules = ['two', 'one'].map((name) => createPackage(name, 'ISC', { LICENSE: 'terms' }));
+  expect(formatLicenses(modules)).toMatch(
+    /libraries\.\n\n## one - 1\.0\.0 \(ISC\)\n\n## two - 1\.0\.0 \(ISC\)\n\nterms\n$/,
+  );
+});
+
 test('an MIT package without a licence file gets the terms and the copyright of its source', () => {
   const module = createPackage('bare', 'MIT', { 'index.js': '// Copyright (c) Example Ltd.\n' });
   expect(formatLicenses([module])).toContain('Copyright (c) Example Ltd.\n\nPermission is hereby');

@@ -29,6 +29,11 @@ interface Manifest {
   readonly license?: string;
 }
 
+interface Notice {
+  readonly title: string;
+  readonly text: string;
+}
+
 /**
  * Returns Markdown with the licence notice of each package that the given modules belong to. Throws if a package has no
  * licence text.
@@ -36,12 +41,17 @@ interface Manifest {
 export function formatLicenses(moduleIds: readonly string[]): string {
   const files = moduleIds.filter((id) => !id.startsWith('\0') && PACKAGE_DIRECTORY.test(id));
   const packages = Map.groupBy(files, (id) => PACKAGE_DIRECTORY.exec(id)?.[0] as string);
-  const notices = new Set([...packages].map(([directory, ids]) => formatNotice(directory, ids)));
+  const notices = [...packages].map(([directory, ids]) => readNotice(directory, ids));
+  // Half of the libraries have the same notice as another one.
+  const sections = [...Map.groupBy(notices, ({ text }) => text)].map(([text, same]) => {
+    const titles = [...new Set(same.map(({ title }) => title))].toSorted();
+    return `${titles.join('\n\n')}\n\n${text}\n`;
+  });
   const heading = '# Licences\n\nhermes bundles the following libraries.\n';
-  return [heading, ...[...notices].toSorted()].join('\n');
+  return [heading, ...sections.toSorted()].join('\n');
 }
 
-function formatNotice(directory: string, modules: readonly string[]): string {
+function readNotice(directory: string, modules: readonly string[]): Notice {
   const manifest = readFileSync(join(directory, 'package.json'), 'utf8');
   const { name, version, license = 'see below' } = JSON.parse(manifest) as Manifest;
   const texts = readdirSync(directory)
@@ -52,7 +62,7 @@ function formatNotice(directory: string, modules: readonly string[]): string {
   const text = texts.join('\n\n') || (license === 'MIT' ? deriveMitNotice(sources) : undefined);
   if (text === undefined)
     throw new Error(`Cannot bundle ${name}: no licence text was found in ${directory}.`);
-  return `## ${name} - ${version} (${license})\n\n${text}\n`;
+  return { title: `## ${name} - ${version} (${license})`, text };
 }
 
 /** Some packages declare the MIT licence but publish no licence file. Their sources or README name the copyright holder. */
