@@ -92,8 +92,8 @@ describe('a run', () => {
   });
 
   test('records each fault before injecting it; each takes effect and is healed', async () => {
-    const run = await results('--nodes', '3', '--ops', '400', '--time-limit', '5', '--seed', '3');
-    expect(run).toMatchObject({ code: 0, valid: true });
+    const run = await results('--nodes', '3', '--time-limit', '12', '--seed', '3');
+    expect(run, run.why).toMatchObject({ code: 0, valid: true });
     expect(run.faults.length).toBeGreaterThan(1);
     for (const fault of run.faults) expect(fault.stopMs).toBeGreaterThan(fault.startMs ?? Infinity);
     expect(run.faults.some(({ bitten }) => bitten)).toBe(true);
@@ -165,6 +165,8 @@ describe('a run', () => {
       '3',
       '--nemesis',
       'kill:all',
+      '--option',
+      'durable=false',
       '--ops',
       '400',
       '--time-limit',

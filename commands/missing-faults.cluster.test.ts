@@ -31,16 +31,14 @@ const skipsPartition = (remedy: string) => ({
 });
 
 test('without namespaces, a pass of etcd is weak and recommends Docker', async () => {
-  expect(await runRestricted('fuzz --target etcd --seed 1 --ops 100 --time-limit 1')).toMatchObject(
-    {
-      valid: true,
-      knobs: expect.arrayContaining([expect.stringMatching(/^--snapshot-count=/)]),
-      weak: true,
-      weakReason: expect.stringMatching(/no partition could be injected .*use --runtime docker/),
-      untested: expect.arrayContaining(['partition']),
-      ...skipsPartition('use --runtime docker'),
-    },
-  );
+  expect(await runRestricted('fuzz --target etcd --seed 1 --time-limit 8')).toMatchObject({
+    valid: true,
+    knobs: expect.arrayContaining([expect.stringMatching(/^--snapshot-count=/)]),
+    weak: true,
+    weakReason: expect.stringMatching(/no partition could be injected .*use --runtime docker/),
+    untested: expect.arrayContaining(['partition']),
+    ...skipsPartition('use --runtime docker'),
+  });
 });
 
 test.each([
