@@ -92,7 +92,8 @@ function find(patterns: string | readonly string[], exclude: readonly string[] =
 /** `--mode quick` is `npm test`, and `--mode soak` runs only the searches that need luck. */
 function isSelected(file: string, mode: string): boolean {
   if (mode === 'quick') return file === SMOKE || (!isCluster(file) && !TIMES[file]?.[0]);
-  if (mode === 'ci' && file.endsWith('.nightly.test.ts')) return false;
+  // CI has already run the smoke test as a part of `npm test`.
+  if (mode === 'ci' && (file === SMOKE || file.endsWith('.nightly.test.ts'))) return false;
   return file.endsWith('.soak.test.ts') === (mode === 'soak');
 }
 

@@ -183,7 +183,7 @@ describe.skipIf(problem !== undefined)(
       for (const [name, text] of Object.entries(files)) writeFileSync(join(dir, name), text);
     });
 
-    test('runs isolated, keeps addresses and faults across a kill, and is removed when its supervisor is killed', async () => {
+    test('runs isolated, keeps addresses and faults across a kill, and is removed when its supervisor is killed (nightly)', async () => {
       const setup = [
         `${compose?.join(' ')} exec -T kv-1 ${INSIDE.node} -e 'fs.appendFileSync("/data/jobs", "setup")'`,
         `${CURL} -x "$HERMES_PROXY" -X PUT http://kv-1/route/proxied`,

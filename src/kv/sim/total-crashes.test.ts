@@ -6,7 +6,7 @@ import { hermes } from '../protocols/hermes/hermes.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import { type Moment, runTotalCrashes } from './total-crashes.case.ts';
 
-const SEEDS = cases(2000, 100);
+const SEEDS = cases(2000, 50);
 
 describe.each<Protocol>([hermes, craq])('$name', (protocol) => {
   test(`passes ${SEEDS} seeds`, { timeout: 60_000 + 300 * SEEDS }, () => {

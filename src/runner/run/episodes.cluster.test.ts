@@ -74,7 +74,7 @@ test(
 );
 
 test(
-  'a node that cannot join makes the pass weak, and the progress names the wait',
+  'a node that cannot join makes the pass weak, and the progress names the wait (nightly)',
   async () => {
     const { code, results, stderr } = await fuzz('admits-no-node');
     expect(code).toBe(0);
@@ -90,7 +90,7 @@ test(
 );
 
 test.each<[string, Defect, string]>([
-  ['changes the format', 'knob-changes-format', 'exited with code 3'],
+  ['changes the format (nightly)', 'knob-changes-format', 'exited with code 3'],
   ['moves the keys (nightly)', 'knob-moves-keys', 'a key could not be read again'],
 ])(
   'if a knob %s, the run begins again and keeps its knobs',
@@ -105,7 +105,7 @@ test.each<[string, Defect, string]>([
 );
 
 test(
-  'a node that fails to start with the defaults later in the run has crashed',
+  'a node that fails to start with the defaults later in the run has crashed (nightly)',
   async () => {
     const { code, summary } = await fuzz('defaults-reject-snapshot', '--no-membership');
     expect(code).toBe(1);
@@ -115,7 +115,7 @@ test(
 );
 
 test(
-  'a crash in the trial restart makes the pass weak, and its log remains',
+  'a crash in the trial restart makes the pass weak, and its log remains (nightly)',
   async () => {
     const { code, results } = await fuzz('defaults-abort', '--no-membership');
     const [, log = ''] =
