@@ -8,7 +8,7 @@ import type { Bytes } from '../../base/operation.ts';
 import { BOOL, UINT, list, struct } from '../codec/codecs.ts';
 import { readWhole } from '../codec/compound.ts';
 import type { Config, Effects } from './machine.ts';
-import type { FaultModel, ProtocolOption, RecordCodec } from './protocol.ts';
+import type { FaultModel, LogSizes, ProtocolOption, RecordCodec } from './protocol.ts';
 
 /** An `owner` is an incarnation that has used the log. `entries` are atomic, and the data path defines their format. */
 export type DataRecord =
@@ -107,10 +107,14 @@ export class DataLog {
   }
 
   /** P-11: reports whether a checkpoint of data of this size would at least halve the log. */
-  isCheckpointDue(dataBytes: number, { options }: Config): boolean {
-    const growth = Number(options['checkpointBytes'] ?? CHECKPOINT_BYTES);
+  isCheckpointDue(dataBytes: number, config: Config): boolean {
     // The position of a checkpoint counts as a record, which must not make the next one due.
-    return this.bytes > 2 * dataBytes + growth + RECORD_OVERHEAD_BYTES;
+    return this.bytes > getMaxLogBytes(dataBytes, config) + RECORD_OVERHEAD_BYTES;
+  }
+
+  estimateSizes(dataBytes: number, config: Config): LogSizes | undefined {
+    if (!this.isEnabled) return undefined;
+    return { maxLogBytes: getMaxLogBytes(dataBytes, config), checkpointBytes: dataBytes };
   }
 
   save(w: Writer): void {
@@ -122,6 +126,10 @@ export class DataLog {
     Object.assign(this, STATE.read(r));
     this.#entries.raw(r.bytes());
   }
+}
+
+function getMaxLogBytes(dataBytes: number, { options }: Config): number {
+  return 2 * dataBytes + Number(options['checkpointBytes'] ?? CHECKPOINT_BYTES);
 }
 
 const STATE = struct({

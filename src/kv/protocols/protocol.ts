@@ -80,6 +80,12 @@ export interface MembershipCommands {
   readonly mend?: string;
 }
 
+export interface LogSizes {
+  /** The size of the log at which the next checkpoint begins. */
+  readonly maxLogBytes: number;
+  readonly checkpointBytes: number;
+}
+
 /** What a node's recovered log shows about its cluster, whatever the configuration with which it booted. */
 export interface MemberEvidence {
   /** The initial members, if the log records them. */
@@ -157,8 +163,8 @@ export interface Protocol<S = any, M = any, R = any, A = any, G = any> {
   };
   /** Returns the number of bytes that deleted values have left allocated, and that new values can reuse. */
   countReusableBytes?(s: S): number;
-  /** Returns the size of the next checkpoint, unless the data is in memory. The server keeps that much disk space free. */
-  countCheckpointBytes?(s: S): number | undefined;
+  /** Returns undefined if the data is in memory. Otherwise, the server keeps the disk space for both sizes available. */
+  estimateLogSizes?(s: S): LogSizes | undefined;
   /** The format version of its data directories, if that is not 1. Builds that know only earlier ones refuse to start. */
   readonly dataFormat?: number;
   /** The admin command that reports a successful `Effects.probeDisk`. A host that can probe sets the option `probesDisk`. */

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { Writer } from '../../base/bytes.ts';
 import type { Command, Result, StringCommand } from '../../base/operation.ts';
 import { toRespArgs, parseResult } from './resp-command.ts';
-import { interpret } from './resp-interpret.ts';
+import { interpret, mayWriteValue } from './resp-interpret.ts';
 import { ReplyParser } from '../../cluster/wire/resp.ts';
 
 const send = (line: string): ReturnType<typeof interpret> =>
@@ -224,4 +224,9 @@ test('GETRANGE clamps indexes as Redis does', () => {
         `$${due.length}\r\n${due}\r\n`,
       );
     }
+});
+
+test('a removal from a collection writes a value, unlike a read or the deletion of a key', () => {
+  const names = ['GET', 'LRANGE', 'DEL', 'UNLINK', 'PING', 'SET', 'LPOP', 'srem', 'HDEL'];
+  expect(names.filter((name) => mayWriteValue([bytes(name)]))).toEqual(names.slice(5));
 });

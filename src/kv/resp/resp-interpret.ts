@@ -71,6 +71,14 @@ export function mayAddData([name]: readonly Uint8Array[]): boolean {
   return info?.flags.includes('denyoom') === true;
 }
 
+const KEY_DELETIONS: ReadonlySet<string> = new Set(['del', 'unlink']);
+
+/** Reports whether the request may write a whole value, as even a removal from a collection does. */
+export function mayWriteValue([name]: readonly Uint8Array[]): boolean {
+  const command = latin1Text(name as Uint8Array).toLowerCase();
+  return COMMANDS.get(command)?.flags.includes('write') === true && !KEY_DELETIONS.has(command);
+}
+
 interface Entry {
   readonly name: string;
   readonly arity: number;

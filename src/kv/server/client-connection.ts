@@ -9,7 +9,12 @@
 import type { Socket } from 'node:net';
 import { Writer } from '../../base/bytes.ts';
 import type { Result } from '../../base/operation.ts';
-import { interpret, type InterpretedRequest, mayAddData } from '../resp/resp-interpret.ts';
+import {
+  interpret,
+  type InterpretedRequest,
+  mayAddData,
+  mayWriteValue,
+} from '../resp/resp-interpret.ts';
 import { RequestParser } from '../resp/resp-request.ts';
 import { asEditReply, asString } from '../resp/resp-results.ts';
 import { OK, parseErrorReply, type Reply, RespError } from '../../cluster/wire/resp.ts';
@@ -33,7 +38,7 @@ import { Channel, newSendBuffer } from './channel.ts';
 export interface Submitter extends CommandSink {
   readonly counters: { commandsAnswered: number };
   readonly memoryLimit: { readonly isExceeded: boolean };
-  readonly diskLimit: { readonly isExceeded: boolean };
+  readonly diskLimit: { readonly isExceeded: boolean; readonly isCritical: boolean };
   /** Abandons a request whose client has disconnected. */
   drop(request: ClientRequest): void;
   /** Reports whether a closed connection may keep its waiting requests. The limit of connections no longer counts it. */
@@ -307,8 +312,10 @@ export class ClientConnection implements ReplyListener {
     )
       return this.#reject(IN_REJECTED_TRANSACTION);
     const limit = this.#describeLimit();
-    if (limit !== undefined && request.kind !== 'error' && mayAddData(args))
-      return this.#reject(limit);
+    if (limit !== undefined && request.kind !== 'error') {
+      if (mayAddData(args)) return this.#reject(limit);
+      if (this.#node.diskLimit.isCritical && mayWriteValue(args)) return this.#reject(OUT_OF_DISK);
+    }
     const { version } = this.session;
     switch (request.kind) {
       case 'one':

@@ -69,7 +69,7 @@ export class ClientServer implements Submitter {
     this.handleHostCommand = options.handleHostCommand;
     this.pipelining = options;
     this.memoryLimit = options.memoryLimit ?? { isExceeded: false };
-    this.diskLimit = options.diskLimit ?? { isExceeded: false };
+    this.diskLimit = options.diskLimit ?? { isExceeded: false, isCritical: false };
   }
 
   /** Starts listening for clients on a TCP port. Throws a `UserError` if the port is in use. */

@@ -2,9 +2,7 @@
  * Decides whether a replica's disk is too full to admit writes. All replicas log the same data, so without a limit their
  * disks would fill together, and a failed write stops a replica.
  */
-import { stat, statfs } from 'node:fs/promises';
-import { join } from 'node:path';
-import { NEW_LOG } from './file-log.ts';
+import { statfs } from 'node:fs/promises';
 
 /** The space for the writes until the next check, for deletions and for a restart. A small disk reserves only a share. */
 const RESERVE_BYTES = 64 * 1024 * 1024;
@@ -14,20 +12,22 @@ const CHECK_MS = 100;
 const NEAR_RESERVES = 4;
 
 export class DiskLimit {
-  /** Whether the free space, less a reserve, would not hold the next checkpoint. */
+  /** Whether the free space, less a reserve, would not hold the log until the next checkpoint has replaced it. */
   isExceeded = false;
+  /** Whether that would also take half of the reserve, so that only whole keys may be deleted. */
+  isCritical = false;
   /** Whether half of the reserve is gone, as when several replicas on one disk write their checkpoints at once. */
   isExhausted = false;
   readonly #dir: string;
-  readonly #countCheckpointBytes: () => number | undefined;
+  readonly #countNeededBytes: () => number | undefined;
   #timer: NodeJS.Timeout | undefined;
   #isNear = false;
   #isChecking = false;
 
-  /** There is no limit while `countCheckpointBytes` returns undefined. */
-  constructor(dir: string, countCheckpointBytes: () => number | undefined) {
+  /** There is no limit while `countNeededBytes` returns undefined. */
+  constructor(dir: string, countNeededBytes: () => number | undefined) {
     this.#dir = dir;
-    this.#countCheckpointBytes = countCheckpointBytes;
+    this.#countNeededBytes = countNeededBytes;
   }
 
   async start(): Promise<void> {
@@ -44,18 +44,18 @@ export class DiskLimit {
   }
 
   async #check(): Promise<void> {
-    const checkpointBytes = this.#countCheckpointBytes();
-    if (this.#isChecking || checkpointBytes === undefined) return;
+    const neededBytes = this.#countNeededBytes();
+    if (this.#isChecking || neededBytes === undefined) return;
     this.#isChecking = true;
     // A disk that fails is noticed by the next write to the log.
     const disk = await statfs(this.#dir).catch(() => undefined);
-    const written = await stat(join(this.#dir, NEW_LOG)).catch(() => ({ size: 0 }));
     this.#isChecking = false;
     if (disk === undefined || disk.blocks === 0) return;
     const freeBytes = disk.bavail * disk.bsize;
     const reserveBytes = Math.min(RESERVE_BYTES, MAX_RESERVE_SHARE * disk.blocks * disk.bsize);
-    const spareBytes = freeBytes - reserveBytes - Math.max(0, checkpointBytes - written.size);
+    const spareBytes = freeBytes - reserveBytes - neededBytes;
     this.isExceeded = spareBytes < 0;
+    this.isCritical = spareBytes < -reserveBytes / 2;
     this.isExhausted = freeBytes < reserveBytes / 2;
     this.#isNear = spareBytes < NEAR_RESERVES * reserveBytes;
   }

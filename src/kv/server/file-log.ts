@@ -3,12 +3,13 @@
  * log is written to a new file, which is synced and then renamed. During a compaction, groups are still appended to
  * the old file, and are copied to the new one before it is renamed.
  */
-import { fdatasync, fsync } from 'node:fs';
+import { createReadStream, fdatasync, fsync } from 'node:fs';
 import { type FileHandle, open, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { makeDirectory } from '../../history/make-directory.ts';
+import type { LogSizes } from '../protocols/protocol.ts';
 import {
   encodeFrames,
   encodeGroup,
@@ -35,6 +36,13 @@ export interface LogFile {
 
 type Replacement = LogGroup | LargeGroup | SlicedGroup;
 
+interface Compaction {
+  /** The end of the old file when it began. The groups after that, the backlog, are copied to the new file. */
+  readonly backlogStart: number;
+  /** The size of the new file, or Infinity once that is complete. */
+  writtenBytes: number;
+}
+
 export type OpenFile = (path: string, truncate: boolean) => Promise<LogFile>;
 
 /** The name of the log file in the data directory. */
@@ -42,6 +50,7 @@ export const LOG = 'log';
 export const NEW_LOG = `${LOG}.new`;
 /** A large group is synced at this interval, because a sync of the old file may have to wait for its unsynced pages. */
 const SYNC_BYTES = 1024 * 1024;
+const COPY_BYTES = 4 * 1024 * 1024;
 /** A compaction pauses for this multiple of its duration, because all replicas reach the same log size together. */
 const PAUSE_FACTOR = 9;
 /** A compaction runs at full speed if nothing has been appended for this time. */
@@ -56,8 +65,8 @@ export class FileLog implements StreamedLog {
   #file: LogFile | undefined;
   #end = 0;
   #appendedMs = -Infinity;
-  /** The groups that were appended during a compaction, and that the new file still lacks. */
-  #backlog: Buffer[] | undefined;
+  /** The compaction in progress, which lasts until the space of the old file is free. */
+  #compaction: Compaction | undefined;
   /** The bytes appended since a large group was started, less those of it that have been written. */
   #lagBytes: number | undefined;
   /** Settles when the last append, or the final step of a compaction, has ended. */
@@ -100,41 +109,52 @@ export class FileLog implements StreamedLog {
     await this.#exclusively(async () => {
       const file = this.#file as LogFile;
       await file.write(bytes, this.#end);
-      this.#end += bytes.length;
       await file.sync();
-      this.#backlog?.push(bytes);
+      this.#end += bytes.length;
       if (this.#lagBytes !== undefined) this.#lagBytes += bytes.length;
       this.#appendedMs = performance.now();
     });
   }
 
+  /** See `Storage.countNeededBytes`. */
+  countNeededBytes({ maxLogBytes, checkpointBytes }: LogSizes): number {
+    if (this.#compaction === undefined)
+      return Math.max(0, maxLogBytes - this.#end) + checkpointBytes;
+    const { backlogStart, writtenBytes } = this.#compaction;
+    return Math.max(0, checkpointBytes + this.#end - backlogStart - writtenBytes);
+  }
+
   /** A large group may be written while others are appended, which then follow it. No other call may overlap it. */
   async replace(group: Replacement): Promise<void> {
-    const backlog: Buffer[] = (this.#backlog = []);
+    const compaction = (this.#compaction = { backlogStart: this.#end, writtenBytes: 0 });
     const oldFile = this.#file;
     const file = await this.#openFile(join(this.#dir, NEW_LOG), true);
     try {
-      await this.#switchTo(file, group, backlog);
+      await this.#switchTo(file, group, compaction);
     } finally {
       await (this.#file === file ? oldFile : file)?.close();
+      this.#compaction = undefined;
     }
   }
 
-  async #switchTo(file: LogFile, group: Replacement, backlog: Buffer[]): Promise<void> {
+  async #switchTo(file: LogFile, group: Replacement, compaction: Compaction): Promise<void> {
     this.#lagBytes = 0;
     let end = await writeGroup(file, group, (sliceBytes) => {
+      compaction.writtenBytes += sliceBytes;
       this.#lagBytes = (this.#lagBytes ?? 0) - sliceBytes;
       return this.#lagBytes < 0 && performance.now() - this.#appendedMs < IDLE_MS;
     }).finally(() => (this.#lagBytes = undefined));
-    if ('confirm' in group && !(await group.confirm())) {
-      this.#backlog = undefined;
-      return rm(join(this.#dir, NEW_LOG));
-    }
+    if ('confirm' in group && !(await group.confirm())) return rm(join(this.#dir, NEW_LOG));
+    let start = compaction.backlogStart;
+    // The backlog can be as large as the data, so it is read from the old file instead of being kept in memory.
     const copyBacklog = async (): Promise<void> => {
-      if (backlog.length === 0) return;
-      const bytes = Buffer.concat(backlog.splice(0));
-      await file.write(bytes, end);
-      end += bytes.length;
+      if (start === this.#end) return;
+      const range = { start, end: this.#end - 1, highWaterMark: COPY_BYTES };
+      for await (const bytes of createReadStream(join(this.#dir, LOG), range)) {
+        await file.write(bytes, end);
+        start += bytes.length;
+        compaction.writtenBytes = end += bytes.length;
+      }
       await file.sync();
     };
     // Appends wait only for the second copy, which is short.
@@ -143,7 +163,7 @@ export class FileLog implements StreamedLog {
       await copyBacklog();
       await rename(join(this.#dir, NEW_LOG), join(this.#dir, LOG));
       await syncDirectory(this.#dir);
-      this.#backlog = undefined;
+      compaction.writtenBytes = Infinity;
       this.#file = file;
       this.#end = end;
     });

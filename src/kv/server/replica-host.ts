@@ -110,9 +110,10 @@ export class ReplicaHost implements Replica {
       options.maxMemoryBytes ?? 0,
       () => protocol.countReusableBytes?.(this.#loop.state) ?? 0,
     );
-    this.#disk = new DiskLimit(options.dataDir, () =>
-      protocol.countCheckpointBytes?.(this.#loop.state),
-    );
+    this.#disk = new DiskLimit(options.dataDir, () => {
+      const sizes = protocol.estimateLogSizes?.(this.#loop.state);
+      return sizes && this.#storage.countNeededBytes(sizes);
+    });
     this.#clients = new ClientServer({
       memoryLimit: this.#memory,
       diskLimit: this.#disk,

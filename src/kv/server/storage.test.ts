@@ -237,6 +237,21 @@ describe('a large checkpoint', () => {
     expect((await readDisk()).map((record) => record[0])).toEqual(['l', 'a', 'b', 'c']);
   });
 
+  test('needs disk space for the growth of the log before it, and then for its backlog', async () => {
+    const { storage, first, seen, gate, append } = await openGated();
+    const sizes = { maxLogBytes: 3_000_000, checkpointBytes: 1_000_000 };
+    await append('a'.repeat(500_000));
+    expect(storage.countNeededBytes(sizes) / 1e6).toBeCloseTo(2.5 + 1);
+    storage.checkpoint([], first, true);
+    await append('b');
+    while (seen.blockedWrites === 0) await turn();
+    await append('c'.repeat(2_000_000));
+    expect(storage.countNeededBytes(sizes) / 1e6).toBeCloseTo(1 + 2);
+    gate.resolve();
+    await storage.close();
+    expect(storage.countNeededBytes(sizes) / 1e6).toBeCloseTo(1);
+  });
+
   test('that is not redundant delays later records, and follows a compaction in progress', async () => {
     const { storage, first, seen, gate, append } = await openGated();
     await append('a');

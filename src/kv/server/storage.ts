@@ -6,6 +6,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { concatBytes } from '../../base/memory.ts';
 import { toBytes } from '../codec/lazy-bytes.ts';
+import type { LogSizes } from '../protocols/protocol.ts';
 import { FileLog, type OpenFile } from './file-log.ts';
 import type { LargeRecord, SlicedGroup } from './log-file.ts';
 import type { LogGroup, StreamedLog } from './replica-log.ts';
@@ -76,6 +77,11 @@ export class Storage {
   /** The position of the last appended record. */
   get lastLsn(): number {
     return this.#last;
+  }
+
+  /** Returns the additional disk space that the log needs until the next checkpoint has replaced it. */
+  countNeededBytes(sizes: LogSizes): number {
+    return this.#log instanceof FileLog ? this.#log.countNeededBytes(sizes) : 0;
   }
 
   /** Buffers a copy of a record and returns its position. Nothing is written until `flush`. */

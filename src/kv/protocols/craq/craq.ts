@@ -56,8 +56,8 @@ const COMMON = {
     countUpdates: ({ core }: CraqState) => core.counters.versions,
   },
   countReusableBytes: ({ core }: CraqState) => core.store.freeBytes,
-  countCheckpointBytes: ({ core }: CraqState) =>
-    core.log.isEnabled ? CRAQ_STORAGE.countBytes(core) : undefined,
+  estimateLogSizes: ({ core }: CraqState) =>
+    core.log.estimateSizes(CRAQ_STORAGE.countBytes(core), core.config),
   isKeyIdle: ({ core }: CraqState, key: KeyLike) => !core.dirty.has(String(key)),
   countValueBytes: ({ core }: CraqState, key: string) => cleanVersion(core, key).value?.length ?? 0,
   inPlaceReads: createInPlaceReads(({ core }: CraqState) => core.store),

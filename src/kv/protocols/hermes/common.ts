@@ -44,8 +44,8 @@ export const COMMON = {
     countUpdates: ({ core }: CoreHolder) => core.counters.commits + core.counters.adopted,
   },
   countReusableBytes: (s: CoreHolder) => s.core.keys.freeBytes,
-  countCheckpointBytes: ({ core }: CoreHolder) =>
-    core.log.isEnabled ? HERMES_STORAGE.countBytes(core) : undefined,
+  estimateLogSizes: ({ core }: CoreHolder) =>
+    core.log.estimateSizes(HERMES_STORAGE.countBytes(core), core.config),
   isKeyIdle({ core }: CoreHolder, key: KeyLike): boolean {
     const keyRecord = core.keys.borrow(key);
     return keyRecord === undefined || isIdle(keyRecord);
