@@ -14,7 +14,6 @@ import {
   type ClusterRecord,
   type Directory,
   parseClusterRecord,
-  readClusterFile,
   writeClusterFile,
 } from './cluster-file.ts';
 import type { HostOptions } from './host-options.ts';
@@ -51,17 +50,12 @@ export class Admission {
   #hasAdmitted = false;
   #saving: Promise<void> = Promise.resolve();
 
-  /** @param stored The result of `Admission.read`. */
+  /** @param stored The content of the cluster file, if that exists. */
   constructor(options: HostOptions, stored: ClusterRecord | undefined, host: AdmissionHost) {
     this.#options = options;
     this.#name = nodeName(options.self.id);
     this.#stored = stored;
     this.#host = host;
-  }
-
-  /** An interrupted first start has sent no message, so its repetition is not bound by what it stored. */
-  static async read({ self, dataDir }: HostOptions): Promise<ClusterRecord | undefined> {
-    return self.inc === FIRST_INCARNATION ? undefined : readClusterFile(dataDir);
   }
 
   /** The initial members with which the state machine must boot. */
@@ -119,9 +113,8 @@ export class Admission {
   }
 
   /** Stores the directory's identity, which must be durable before a peer learns it. */
-  async store(): Promise<void> {
-    if (JSON.stringify(this.#record) !== JSON.stringify(this.#stored))
-      await writeClusterFile(this.#options.dataDir, this.#record);
+  store(): Promise<void> {
+    return writeClusterFile(this.#options.dataDir, this.#record);
   }
 
   /** Admits the clients, because no peer has objected in time. A replica that then serves alone can never rejoin. */

@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
@@ -23,6 +23,12 @@ test('reads what it wrote, and names a corrupt file', async () => {
   expect(await readClusterFile(dir)).toBeUndefined();
   await writeClusterFile(dir, RECORD);
   expect(await readClusterFile(dir)).toEqual(RECORD);
+  const whole = readFileSync(join(dir, 'cluster'));
+  for (let bit = 0; bit < 8 * whole.length; bit++) {
+    const damaged = Buffer.from(whole);
+    damaged[bit >> 3]! ^= 1 << (bit & 7);
+    expect(parseClusterRecord(String(damaged)) ?? RECORD, String(damaged)).toMatchObject(RECORD);
+  }
   writeFileSync(join(dir, 'cluster'), '{"directory":');
   await expect(readClusterFile(dir)).rejects.toThrow('cluster does not contain a valid identity');
 });

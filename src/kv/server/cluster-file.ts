@@ -4,6 +4,7 @@
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { crc32 } from 'node:zlib';
 import { nodeId } from '../../base/node-name.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -44,14 +45,17 @@ export async function readClusterFile(dir: string): Promise<ClusterRecord | unde
 }
 
 export function writeClusterFile(dir: string, record: ClusterRecord): Promise<void> {
-  return replaceFile(dir, CLUSTER_FILE, `${JSON.stringify(record)}\n`);
+  // A damaged identity of a peer would make that healthy peer exit as a duplicate.
+  const checksum = crc32(JSON.stringify(record));
+  return replaceFile(dir, CLUSTER_FILE, `${JSON.stringify({ ...record, checksum })}\n`);
 }
 
 /** Returns undefined for an invalid document. Unknown fields are accepted, so that later releases can add some. */
 export function parseClusterRecord(text: string): ClusterRecord | undefined {
   try {
-    const record = JSON.parse(text) as ClusterRecord;
+    const { checksum, ...record } = JSON.parse(text) as ClusterRecord & { checksum?: number };
     const isValid =
+      (checksum === undefined || checksum === crc32(JSON.stringify(record))) &&
       [record.directory, ...Object.values(record.peers)].every(isDirectory) &&
       (record.initialMembers === undefined || isNodeList(record.initialMembers));
     return isValid ? record : undefined;

@@ -37,6 +37,14 @@ describe('incarnations', () => {
     expect(await nextIncarnation(dir, N1, false, WALL)).toBe(WALL);
   });
 
+  test('do not repeat a completed first boot whose number has lost its bit', async () => {
+    await writeFile(join(dir, 'cluster'), '');
+    for (const bootstrap of [false, true]) {
+      await storeIncarnation(dir, N1, 0);
+      expect(await nextIncarnation(dir, N1, bootstrap, WALL)).toBe(WALL);
+    }
+  });
+
   test('are derived from the wall clock after a disk loss', async () => {
     expect(await nextIncarnation(dir, N1, false, WALL)).toBe(WALL);
   });

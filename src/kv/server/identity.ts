@@ -4,9 +4,8 @@
  * directory without `--bootstrap` takes its number from the wall clock, so a replica that lost its disk is never
  * mistaken for its earlier incarnation.
  *
- * A first boot is complete only when its first record is durable; until then the file says incarnation 0. A replica
- * that crashed in between has sent no messages, so the next start repeats the first boot instead of treating it as a
- * lost disk.
+ * A first boot stores its first record and then `DATA/cluster`; until then the file says incarnation 0. A replica that
+ * crashed in between has sent no messages, so the next start repeats the first boot instead of treating it as a lost disk.
  */
 import { existsSync } from 'node:fs';
 import { link, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
@@ -71,8 +70,10 @@ export async function nextIncarnation(
   wallMs: number,
 ): Promise<number> {
   const storedIncarnation = await readIncarnation(dir, owner);
-  if (storedIncarnation === UNFINISHED_BOOT) return FIRST_INCARNATION;
-  if (bootstrap) {
+  if (storedIncarnation === UNFINISHED_BOOT) {
+    // One flipped bit also turns 1 into 0, and a repeated first boot would then serve as a full member without its data.
+    if (!existsSync(join(dir, CLUSTER_FILE))) return FIRST_INCARNATION;
+  } else if (bootstrap) {
     // A first start on a full disk leaves the temporary file of `replaceFile`.
     const files = (await readdir(dir)).filter((name) => name !== LOCK && !/^\.|\.new$/.test(name));
     if (storedIncarnation !== undefined || files.length > 0)

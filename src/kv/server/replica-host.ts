@@ -23,7 +23,7 @@ import { handleHostCommand } from './client-commands.ts';
 import { drawCursorBase } from './client-scan.ts';
 import { ClientServer } from './client-server.ts';
 import type { ClientSession } from './client-session.ts';
-import type { ClusterRecord } from './cluster-file.ts';
+import { type ClusterRecord, readClusterFile } from './cluster-file.ts';
 import { DiskLimit } from './disk-limit.ts';
 import { DiskProbe } from './disk-probe.ts';
 import { FaultPoints } from './fault-points.ts';
@@ -161,7 +161,7 @@ export class ReplicaHost implements Replica {
   static async start(options: HostOptions): Promise<ReplicaHost> {
     const [k0 = 0, k1 = 0] = getRandomValues(new Int32Array(2));
     seedKeyTables(k0, k1);
-    const host = new ReplicaHost(options, await Admission.read(options));
+    const host = new ReplicaHost(options, await readClusterFile(options.dataDir));
     try {
       await host.#open();
     } catch (error) {
@@ -332,11 +332,14 @@ export class ReplicaHost implements Replica {
     this.#admission.check(isEmpty ? undefined : evidence);
     this.#memory.start();
     await this.#disk.start();
+    const awaitsPeers = this.#gate.isClosed;
+    // A lone replica must acknowledge nothing while a crash would still repeat its first boot.
+    this.#gate.close();
     // Links are opened last so that no message is sent before everything else has started.
     if (listen !== undefined) await this.#clients.listen(listen);
     if (socket !== undefined) await this.#clients.listenOnSocket(socket, listener);
-    await this.#admission.store();
-    if (this.#self.inc === FIRST_INCARNATION) await this.#endFirstBoot();
+    await (this.#self.inc === FIRST_INCARNATION ? this.#endFirstBoot() : this.#admission.store());
+    if (!awaitsPeers) this.#gate.open();
     await this.#links.open();
     if (this.#gate.isClosed) await this.#awaitPeers();
   }
@@ -356,6 +359,7 @@ export class ReplicaHost implements Replica {
   async #endFirstBoot(): Promise<void> {
     await this.#storage.drain();
     if (this.#diskError !== undefined) throw this.#diskError;
+    await this.#admission.store();
     await storeIncarnation(this.#options.dataDir, this.#owner, FIRST_INCARNATION);
   }
 
