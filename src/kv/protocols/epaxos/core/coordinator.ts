@@ -19,7 +19,7 @@ import {
 /** Proposes the first queued command if the window has space for it, and reports whether it did. */
 export function proposeNext(c: Context, k: ActiveKey): boolean {
   if (k.queue.length === 0) return false;
-  const { self } = c.config;
+  const self = c.config.members.indexOf(c.config.self);
   const executed = k.summary.executed[self]!;
   let last = executed;
   for (const { id } of k.instances) if (id.owner === self) last = Math.max(last, id.number);

@@ -3,11 +3,11 @@
  * of dependencies is a vector with one number per node.
  */
 import { nodeName } from '../../../../base/node-name.ts';
-import type { Command, NodeId } from '../../../../base/operation.ts';
+import type { Command } from '../../../../base/operation.ts';
 
 export interface InstanceId {
-  /** The node that proposed the instance. */
-  readonly owner: NodeId;
+  /** The position of the proposer among the members, which differs from its id if the ids have gaps. */
+  readonly owner: number;
   readonly number: number;
 }
 

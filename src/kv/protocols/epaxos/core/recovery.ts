@@ -6,7 +6,7 @@ import type { NodeId } from '../../../../base/operation.ts';
 import { nextBallot } from '../../multi-paxos/ballot.ts';
 import { isInvalidated, join, validate } from './acceptor.ts';
 import { countResponse, sendRequests, startAccept, startRound } from './coordinator.ts';
-import { contains, including, isSameId, union } from './instance.ts';
+import { type InstanceId, contains, including, isSameId, union } from './instance.ts';
 import type { RecoverOk, ValidateOk } from './messages.ts';
 import {
   type ActiveKey,
@@ -65,7 +65,11 @@ export function onRecoverOk(
   if (current === null || needsOnlyMajority(current) || m.ballot !== instance.ballot) return;
   // A late response can make validation unnecessary, which ends a wait that the quorum alone could not.
   if (m.acceptedBallot !== null) startAccept(c, k, instance, m.value);
-  else if (from === instance.id.owner) startAccept(c, k, instance, null);
+  else if (from === getProposer(c, instance.id)) startAccept(c, k, instance, null);
+}
+
+function getProposer({ config }: Context, { owner }: InstanceId): NodeId {
+  return config.members[owner]!;
 }
 
 /** EP-12 and EP-13: decides from the responses of a majority whether a value may have been committed. */
@@ -82,7 +86,7 @@ function addVote(c: Context, k: ActiveKey, instance: Instance, round: Round, m: 
   if (heard.length < majority) return;
   if (round.acceptedBallot >= 0) return startAccept(c, k, instance, value);
   const { bugs } = c.config;
-  const mayBeCommitted = !heard.includes(instance.id.owner) && votes >= majority - e;
+  const mayBeCommitted = !heard.includes(getProposer(c, instance.id)) && votes >= majority - e;
   if (!mayBeCommitted || bugs.has('ignore-fast-votes')) return startAccept(c, k, instance, null);
   if (bugs.has('no-validation')) return startAccept(c, k, instance, value);
   Object.assign(round, { phase: 'validate', quorum: heard, heard: [c.config.self] });
@@ -117,7 +121,7 @@ function addValidation(
   const hasFewestVotes = votes === quorum.length - quorums(c).e;
   // With so few votes, a fast quorum includes every node outside the recovery quorum. The owner of a suspect cannot
   // have voted, because one of the two proposals would then depend on the other.
-  if (hasFewestVotes && suspects.some(({ owner }) => !quorum.includes(owner)))
+  if (hasFewestVotes && suspects.some((id) => !quorum.includes(getProposer(c, id))))
     return startAccept(c, k, instance, null);
   round.phase = 'wait';
   for (const id of suspects) if (!contains(k.summary.executed, id)) getInstance(k, id);
