@@ -291,6 +291,7 @@ function createPort<C extends DataPath>(
     },
     lost(lost) {
       core.lost = lost;
+      if (lost && !log.isEnabled && log.offers.length > 0) core.out.event({ type: 'log-ignored' });
     },
   };
 }

@@ -99,6 +99,22 @@ describe.each(['hermes', 'craq'])('%s', (protocol) => {
     await eventually(async () => (await status(node)).state === 'lost');
   }, 60_000);
 
+  test('says how to recover a log that durable=false keeps from being used (nightly)', async () => {
+    await using cluster = await start(3);
+    const [n1, ...others] = cluster.nodes as [TestReplica, ...TestReplica[]];
+    const inMemory = ['--option', 'durable=false'];
+    await ask(n1, ['SET k 1']);
+    await stopAll(cluster.nodes, 'SIGTERM');
+    await Promise.all([n1.restart(), ...others.map((node) => node.restart(inMemory))]);
+    await eventually(async () => n1.stderr().includes('restart n2, n3 with this build'), n1.stderr);
+    await stopAll([n1], 'SIGTERM');
+    await n1.restart(inMemory);
+    await eventually(async () => n1.stderr().includes('may still hold the data'), n1.stderr);
+    await stopAll(cluster.nodes, 'SIGTERM');
+    await startAll(cluster.nodes);
+    expect(await ask(n1, ['GET k'])).toEqual(['1']);
+  }, 60_000);
+
   /** Returns three replicas that run on the directories in an archive. */
   async function startStored(archive: string) {
     const cluster = await start(3);
@@ -136,3 +152,19 @@ describe.each(['hermes', 'craq'])('%s', (protocol) => {
     }
   }, 60_000);
 });
+
+test.each(['epaxos', 'gryff'])(
+  'a lone replica of %s keeps its data under another id than 1 (nightly)',
+  async (protocol) => {
+    await using cluster = await startReplicas(1, ['--protocol', protocol]);
+    const node = cluster.nodes[0] as TestReplica;
+    await stopAll([node], 'SIGTERM');
+    rmSync(node.data, { recursive: true });
+    await node.restart(['--id', '2', '--bootstrap']);
+    expect(await ask(node, ['INCR k'])).toEqual([':1']);
+    await stopAll([node], 'SIGKILL');
+    await node.restart(['--id', '2']);
+    expect(await ask(node, ['INCR k'])).toEqual([':2']);
+  },
+  60_000,
+);

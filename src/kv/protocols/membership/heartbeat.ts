@@ -5,11 +5,11 @@ import type { Acceptor } from '../paxos/acceptor.ts';
 import { backOff, knownIds, sendTo, propose, sendProposal } from './agreement.ts';
 import { trackNonMembers } from './admission.ts';
 import { chooseView, createObserver, findRecordUpdate } from './choose-view.ts';
-import { type Observer, isHeard } from './connectivity.ts';
+import { type Observer, findHeartbeat, isHeard } from './connectivity.ts';
 import { discountPause, recordHeartbeat, liveIds, isAlive, isAliveAs } from './detector.ts';
 import { shouldAbandon } from './dead-views.ts';
 import { type Assessment, assessMembers, listWithheld, trackEviction } from './eviction.ts';
-import { describeLog, mayHaveHeir } from './heirs.ts';
+import { describeLog, hasDurableQuorum, mayHaveHeir } from './heirs.ts';
 import { chargeLinks, creditLink, listImpaired } from './link-quality.ts';
 import { holdUs, newLeaseRequest, onGrant, refKey } from './lease.ts';
 import type { Heartbeat, HeartbeatAck } from './messages.ts';
@@ -84,6 +84,12 @@ function checkAwaited({ s, out, port }: MembershipStep, o: Observer): void {
     .filter((id) => !isHeard(o, id))
     .toSorted((a, b) => a - b);
   if (nodes.length > 0) out.event({ type: 'awaiting', detail: { nodes, view: s.chosen } });
+  const inMemory = s.acceptors.filter((id) => {
+    const heartbeat = findHeartbeat(o, id);
+    return heartbeat !== undefined && heartbeat.log === undefined;
+  });
+  if (inMemory.length > 0 && !hasDurableQuorum(o))
+    out.event({ type: 'awaiting-durable', detail: { nodes: inMemory } });
 }
 
 /** Reports an eviction that V-3 has withheld for `stableUs`, because the writes wait although this node serves reads. */

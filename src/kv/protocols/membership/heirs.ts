@@ -62,7 +62,7 @@ export function selectHeirs(o: Observer, { running, replicas }: Assessment): Nod
 }
 
 /** Older builds reject a view with heirs, and one that a minority has accepted would block all others. */
-function hasDurableQuorum(o: Observer): boolean {
+export function hasDurableQuorum(o: Observer): boolean {
   return o.acceptors.filter((id) => findHeartbeat(o, id)?.log !== undefined).length >= o.quorum;
 }
 

@@ -10,7 +10,7 @@ export function formatNotice(event: ProtocolEvent): string | undefined {
 }
 
 export function isWarning({ type }: ProtocolEvent): boolean {
-  return type === 'eviction-withheld' || type === 'awaiting' || type.startsWith('sweep-');
+  return /^(eviction-withheld|awaiting|log-ignored|sweep-)/.test(type);
 }
 
 interface Detail {
@@ -41,6 +41,10 @@ const NOTICES: Readonly<Record<string, (detail: Detail) => string>> = {
     `${formatNodes(nodes)} rejects a sweep that is in progress: restart it with this build, or writes may wait indefinitely`,
   awaiting: ({ nodes, view }) =>
     `waiting for ${formatNodes(nodes)}: recovery needs a majority of the acceptors and a full member of ${printView(view)}`,
+  'awaiting-durable': ({ nodes }) =>
+    `recovery needs a majority of durable acceptors: restart ${formatNodes(nodes)} with this build and without durable=false`,
+  'log-ignored': () =>
+    'durable=false ignores the log, which may still hold the data: restart all replicas without that option before you reset the cluster',
   serves: () => 'lease acquired: serving requests',
   lapse: ({ agoUs }) => `lease expired ${Math.round(agoUs / 1000)} ms ago: rejecting requests`,
   lost: ({ view }) => `LOST: every full member of ${printView(view)} has lost its data`,
