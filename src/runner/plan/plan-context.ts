@@ -126,7 +126,7 @@ export function findDataLocation(
 
 /** Returns whether the system keeps its data on disk in the requested mode, so that all its nodes may crash at once. */
 export function declaresDurability(requested: string | undefined, context: PlanContext): boolean {
-  return findDataLocation(requested, context) === 'disk';
+  return context.subject.recoversAll === true || findDataLocation(requested, context) === 'disk';
 }
 
 /** Returns the requested mode, or else the default one. It is undefined for a system without modes. */

@@ -32,7 +32,7 @@ export interface Subject {
   readonly volatile?: boolean;
   /**
    * Whether the data survives a crash of all nodes, although a node that restarts alone must copy it from the others. The
-   * faults are then planned as for data in memory, and crashes of all nodes are added.
+   * handovers are then planned as for data in memory, and crashes of all nodes are added.
    */
   readonly recoversAll?: boolean;
   /** Whether the client has its own conformance tests, so that a run needs no initial check. */

@@ -182,7 +182,10 @@ test('a mode that the installed version lacks is skipped', async () => {
 test('only a durable system loses all nodes at once', async () => {
   const total = ['kill:all', 'partition:restart', 'power:all'];
   const durable = shapesOf((await draw({ system: 'etcd' }, 200)).runs);
-  const volatile = shapesOf((await draw({ protocol: 'hermes' }, 200)).runs);
+  const store = shapesOf((await draw({ protocol: 'hermes' }, 200)).runs);
+  const inMemory = { protocol: 'hermes', options: ['durable=false'] };
+  const volatile = shapesOf((await draw(inMemory, 200)).runs);
+  expect(total.filter((shape) => store.has(shape))).toEqual(total);
   expect(total.filter((shape) => durable.has(shape))).toEqual(total);
   expect(total.filter((shape) => volatile.has(shape))).toEqual([]);
   expect(durable).not.toContain('power:entries');
@@ -423,7 +426,8 @@ test.each([
   [{ system: 'postgres' }, ['maintenance', 'steps']],
   [{ system: 'galera' }, ['maintenance']],
   [{ protocol: 'raft' }, ['steps']],
-  [{ protocol: 'hermes' }, []],
+  [{ protocol: 'hermes' }, ['steps']],
+  [{ protocol: 'hermes', options: ['durable=false'] }, []],
 ])('a hunt in %j draws %j', async (request, expected) => {
   const { space } = await draw(request, 0);
   const words = new Set(
