@@ -64,6 +64,13 @@ test('a node that still copies the data is no copy, and its restart fails when i
   expect(await run('kill n2 n3')).toMatch(/^0 /);
 });
 
+test('the advised heal of a kill of all nodes restores the data (nightly)', async () => {
+  const basePort = await startWithKey('--nodes 3');
+  const [, advice = ''] = /to heal it: .* cluster (.+)/.exec(await run('fault kill:all')) ?? [];
+  expect(await run(advice)).toMatch(/^0 .*healed/);
+  await eventually(async () => (await send(basePort + 1, 'GET k')) === 'v');
+});
+
 test('heal fails if a node cannot rejoin (nightly)', async () => {
   await startWithKey('--protocol raft');
   await run('fault member:leave n3');

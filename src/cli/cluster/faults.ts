@@ -88,8 +88,10 @@ export async function applyFault(
       const { connectionsReset } = report.counters;
       if (fault.kind === 'member')
         print(`  ${report.nodes.join(' ') || 'no nodes'}: ${formatEffect(report)}`);
+      // Without its id, `heal` leaves a kill in place.
+      const id = fault.kind === 'kill' ? ` ${report.id}` : '';
       if (connectionsReset !== undefined) print(`  ${formatEffect(report)}`);
-      else print(`  to heal it: hermes cluster heal${nameFlag(cluster)}`);
+      else print(`  to heal it: hermes cluster heal${id}${nameFlag(cluster)}`);
       return { report };
     }
     await sleep(seconds * 1000);
