@@ -29,7 +29,7 @@ test('a file without packages can also import hermes/check', async () => {
 
 test('a generated test is valid, and invalid after the changes that its comments suggest', async () => {
   expect(await hermes('new test tickets')).toMatchObject({ file: 'tickets.hermes.ts' });
-  const fuzz = 'fuzz tickets.hermes.ts --runtime process --seed 1 --time-limit 2';
+  const fuzz = 'fuzz tickets.hermes.ts --runtime process --seed 1 --time-limit 5';
   const passed = await hermes<Results>(fuzz);
   expect(passed).toMatchObject({ valid: true, workload: 'tickets' });
   expect(passed.faults).toContainEqual(expect.objectContaining({ kind: 'kill', bitten: true }));

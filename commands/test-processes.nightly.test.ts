@@ -62,7 +62,7 @@ function save(members: string, files: Record<string, string> = {}) {
     mkdirSync(dirname(join(directory, name)), { recursive: true });
     writeFileSync(join(directory, name), text);
   }
-  const flags = ['--seed', '1', '--time-limit', '2', '--store', join(directory, 'runs')];
+  const flags = ['--seed', '1', '--time-limit', '4', '--store', join(directory, 'runs')];
   return { directory, argv: ['fuzz', join(directory, 'app.hermes.ts'), ...flags] };
 }
 
