@@ -59,7 +59,8 @@ test('a member without sweeps is named in the log and delays no write, and sweep
 }, 120_000);
 
 test('full disks suspend sweeps instead of stopping all replicas (nightly)', async () => {
-  const flags = [...SLOW_TIMERS, '--option', 'sweepBytes=1', '--fault-points'];
+  // A durable replica would already stop at the first write that it cannot log.
+  const flags = [...SLOW_TIMERS, '--option', 'sweepBytes=1,durable=false', '--fault-points'];
   await using cluster = await startReplicas(3, flags);
   const n1 = cluster.nodes[0]!;
   for (const { port } of cluster.nodes) {
