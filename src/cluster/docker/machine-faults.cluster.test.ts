@@ -118,8 +118,14 @@ describe.skipIf(problem !== undefined)(
       await expect.poll(() => listLeftovers(volumes), POLL).toEqual([]);
     });
 
-    test('a stalled fsync loses its data, and the clock of a busy init process can be set (nightly)', async () => {
-      const system = await open(dockerRuntime({ image }), freshName());
+    test.skipIf(!hasCompose)('the clock of a busy init process can be set (nightly)', async () => {
+      // The Docker runtime passes --init, so only the server of a Compose service has process ID 1.
+      const entrypoint = [INSIDE.node, '-e', `process.setuid(65534); ${serverScript(80)}`];
+      const compose = [join(dir, 'init.yaml')];
+      const services = { n1: { image, entrypoint, volumes: ['/anonymous'] } };
+      writeFileSync(join(dir, 'init.yaml'), JSON.stringify({ services }));
+      const { runtime } = await composeRuntime({ compose, address: 'n1:80' });
+      const system = await open(runtime, freshName());
       const spin = `for (const start = Date.now(); Date.now() - start < ${HOUR_MS / 2}; ); process.pid`;
       const spinning = run(spin);
       const params = { offsetMs: HOUR_MS };
@@ -133,7 +139,11 @@ describe.skipIf(problem !== undefined)(
       expect(skew.error).toBeUndefined();
       expect(await spinning).toBe('1');
       await undo(system, 1);
+      await system.stop();
+    });
 
+    test('a stalled fsync loses its data (nightly)', async () => {
+      const system = await open(dockerRuntime({ image }), freshName());
       // The file is synced after every write, so only a write whose fsync is interrupted can be lost.
       const append = `fs.appendFileSync('${INSIDE.data}/log', 'x', { flush: true })`;
       await run(`void setImmediate(() => { for (;;) ${append}; })`);
