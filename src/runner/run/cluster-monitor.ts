@@ -121,8 +121,8 @@ export class ClusterMonitor {
       disk: nemesis.explains(node) && 'during a disk error',
     });
     // A replica of the built-in store kills itself to lose its unsynced writes, so that exit is the fault itself.
-    if (exit.type === 'excused-exit' && exit.circumstances?.disk && exit.signal === 'SIGKILL')
-      return;
+    const isFault = exit.circumstances?.disk && exit.signal === 'SIGKILL';
+    if (exit.type === 'excused-exit' && isFault && exit.effect === 'note') return;
     if (exit.type === 'excused-exit') return void this.excusedExits.push({ ...exit, timeNs });
     // A node that crashes on every start is reported once.
     if (!this.crashes.some((crash) => crash.node === node)) this.crashes.push({ ...exit, timeNs });
