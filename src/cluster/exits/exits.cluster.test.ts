@@ -70,7 +70,7 @@ function fuzz(exit: string, mayExit: string) {
       setTimeout(() => { ${exit} });
     });
   }`;
-  return fuzzWith(prelude, mayExit, '--nemesis none --time-limit 3');
+  return fuzzWith(prelude, mayExit, '--nemesis none --ops 400');
 }
 
 /** Runs a store whose nodes execute `prelude` at each start. */
@@ -122,7 +122,7 @@ test.each([
     if (!fs.existsSync(file)) fs.writeFileSync(file, text);
     if (fs.readFileSync(file, 'utf8') !== text) ${exit};
   }`;
-  const flags = '--nodes 3 --nemesis corrupt:bitflip --time-limit 2 --failover 0.3';
+  const flags = '--nodes 3 --nemesis corrupt:bitflip --time-limit 4 --failover 0.3';
   const { code, stdout } = await fuzzWith(prelude, '[]', flags);
   expect([code, stdout]).toEqual([expected, expect.stringMatching(summary)]);
 });
