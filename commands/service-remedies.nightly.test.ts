@@ -91,7 +91,7 @@ describe('a test of a service', { timeout: 300_000 }, () => {
     return / weak .*/.exec(stdout.replaceAll(/\s+/g, ' '))?.[0] ?? '';
   }
 
-  /** A run of two seconds needs this many clients to complete enough slow updates. */
+  /** A run of a few seconds needs this many clients to complete enough slow updates. */
   const BUSY = 'concurrency: 32, rate: 100, ops: 200';
 
   test('start the session in "connect"', async () => {
@@ -117,7 +117,7 @@ describe('a test of a service', { timeout: 300_000 }, () => {
   });
 
   test('--nemesis steps without --time-limit runs every schedule', async () => {
-    expect(await run(`${MANY_WRITES}, timeLimit: 2, ${BUSY}`)).toContain(
+    expect(await run(`${MANY_WRITES}, timeLimit: 6, ${BUSY}`)).toContain(
       '--nemesis steps without --time-limit',
     );
     expect(await run(`${MANY_WRITES}, nemesis: ['steps']`)).toBe('');
