@@ -81,7 +81,7 @@ export interface FaultShapeSpec {
   readonly drawExternal?: Selector;
   /** The shape's effect inside a process, if it has one. */
   readonly inside?: (params: Params) => ProgramEffect;
-  /** If set, the shape violates protocol assumptions and is used only when `--nemesis` names it. */
+  /** If set, a manual fault has the shape only if the user names it. */
   readonly onlyByName?: true;
   /** If set, the shape may have no effect, because it needs traffic or a view change. */
   readonly mayBeIneffective?: true;
@@ -93,8 +93,8 @@ export interface FaultShapeSpec {
   readonly silences?: true;
   /** If set, the shape affects one node at a time, each after the previous one has recovered. */
   readonly rolling?: true;
-  /** If set, fitted schedules neither draw the shape nor report it as skipped, unless `--nemesis` names it. */
-  readonly notFitted?: true;
+  /** If set, a schedule neither draws the shape nor reports it as skipped, unless `--nemesis` names it. */
+  readonly neverDrawn?: true;
 }
 
 /** The members of a `Target` that kinds consult. That type refers to the registry of kinds, so they cannot import it. */

@@ -24,7 +24,6 @@ import { throttle } from './kinds/throttle.ts';
 import { upgrade } from './kinds/upgrade.ts';
 import type { FaultFields, Selector } from './selection.ts';
 
-/** Schedules draw the kinds in this order, so changing it would change the schedules of existing seeds. */
 const DEFINITIONS = {
   partition,
   pause,

@@ -26,6 +26,6 @@ export const disconnect: FaultKindSpec = {
     links: { draw: randomPairs },
     all: { draw: (_, nodes) => (nodes.length < 2 ? undefined : linkSelection(allLinks(nodes))) },
     // This shape has no links, because the clients reset their own connections to the node.
-    clients: { draw: GROUPS.one, onlyByName: true, notFitted: true },
+    clients: { draw: GROUPS.one, onlyByName: true, neverDrawn: true },
   },
 };

@@ -61,8 +61,6 @@ export const kill: FaultKindSpec = {
       draw: (_, nodes) =>
         nodes.length < 2 ? undefined : nodeSelection('leader', { survivors: 1 }),
       onlyByName: true,
-      // Drawing this shape would change the schedules of existing seeds.
-      notFitted: true,
     },
   },
 };

@@ -72,9 +72,8 @@ export const member: FaultKindSpec = {
       draw: (random, nodes) =>
         canLoseOne(nodes) ? nodeSelection([random.pick(nodes)], { survivors: 1 }) : undefined,
     },
-    // Drawing these shapes would change the schedules of existing seeds.
-    remove: { draw: drawRemoval, onlyByName: true, notFitted: true },
-    add: { draw: () => nodeSelection([]), onlyByName: true, notFitted: true },
+    remove: { draw: drawRemoval, onlyByName: true },
+    add: { draw: () => nodeSelection([]), onlyByName: true },
   },
 };
 

@@ -38,6 +38,6 @@ export const power: FaultKindSpec = {
     majority: { draw: GROUPS.majority },
     all: { draw: GROUPS.all },
     // POSIX allows the loss of unsynced directory entries, but ext4 usually keeps them, so few systems claim to survive it.
-    entries: { draw: GROUPS.all, onlyByName: true, notFitted: true },
+    entries: { draw: GROUPS.all, onlyByName: true, neverDrawn: true },
   },
 };

@@ -27,5 +27,5 @@ export const restart: FaultKindSpec = {
       active.counters['restarted'] = yield* coordinator.startAll(targets);
     };
   },
-  shapes: { one: { draw: GROUPS.one, notFitted: true } },
+  shapes: { one: { draw: GROUPS.one } },
 };

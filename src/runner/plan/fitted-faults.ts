@@ -66,7 +66,7 @@ function isCandidate(
   { kind, shape }: Pick<Fault, 'kind' | 'shape'>,
   { services }: PlanContext,
 ): boolean {
-  if (getShapeSpec({ kind, shape })?.notFitted) return false;
+  if (getShapeSpec({ kind, shape })?.neverDrawn) return false;
   return services === undefined || !['leader', 'rolling', 'restart'].includes(shape);
 }
 
