@@ -47,7 +47,7 @@ export function findViolation(
 }
 
 /** Describes the constraint that `fault` violates in combination with `faults`, which may include it. */
-export function findViolationBy(
+function findViolationBy(
   fault: Fault,
   faults: readonly Fault[],
   nodes: readonly NodeName[],
@@ -97,7 +97,7 @@ function killsLastCopy(
 export const isRolling = (fault: Fault): boolean => getShapeSpec(fault)?.rolling === true;
 
 /** Returns the time until which a fault may keep nodes from having the data. */
-export function recoveryEndNs(fault: Pick<Fault, 'atNs' | 'forNs'>): number {
+function recoveryEndNs(fault: Pick<Fault, 'atNs' | 'forNs'>): number {
   return fault.atNs + fault.forNs + REJOIN_NS;
 }
 

@@ -56,7 +56,7 @@ export interface Fault extends FaultFields {
    * fault of its sequence is then injected before this one is healed.
    */
   readonly handover?: Handover;
-  /** The episode to which the fault belongs. The episodes follow the handovers, and the trigger of their faults is a busy system. */
+  /** The episode to which the fault belongs. The episodes follow the handovers, and unless a fault has another trigger, it waits for a busy system. */
   readonly episode?: Episode;
   /** If set, the fault keeps its planned distance from the start of the previous one in its sequence, and ends with it at the latest. */
   readonly accompanies?: true;
@@ -71,6 +71,9 @@ export interface Fault extends FaultFields {
   /** Restricts a message fault to these types of messages. Only the simulator supports this field. */
   readonly messageTypes?: readonly string[];
 }
+
+/** The sequence of the handovers. The episodes begin when it has ended. */
+export const HANDOVER_SEQUENCE = 1;
 
 /** What the connected nodes must do after a handover, before it ends. */
 export interface Handover {
@@ -140,6 +143,11 @@ export function nameKind({ kind, shape }: Pick<Fault, 'kind' | 'shape'>): string
 
 export function hasStepTriggers(faults: readonly Pick<Fault, 'atStep'>[]): boolean {
   return faults.some(({ atStep }) => atStep !== undefined);
+}
+
+/** Returns whether the schedule is about disk steps, as opposed to having a few among its episodes. */
+export function isStepSchedule(faults: readonly Pick<Fault, 'atStep' | 'episode'>[]): boolean {
+  return faults.some(({ atStep, episode }) => atStep !== undefined && episode === undefined);
 }
 
 export function hasHandovers(faults: readonly Pick<Fault, 'handover'>[]): boolean {
@@ -231,8 +239,10 @@ export interface Schedule {
   readonly sequences?: readonly MoveSequence[];
   /** If set, the handovers end once the run has this coverage, instead of at a fixed time. */
   readonly coverage?: CoverageGoal;
-  /** It is set for a plain run with handovers, and has the reason for each action that its episodes must not draw. */
+  /** The reason for each action that the episodes must not draw. */
   readonly omittedActions?: Readonly<Record<string, string>>;
+  /** The obstacle of each phase that the run does not have. */
+  readonly omittedPhases?: Readonly<Record<string, string>>;
 }
 
 /** The measured effect of a fault, reported when it is injected and again when it is healed. */

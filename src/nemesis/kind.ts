@@ -27,15 +27,8 @@ export interface FaultKindSpec {
   readonly violates?: (fault: FaultFields) => string | undefined;
   /** If set, the kind of fault is used only when `--nemesis` names it, and not by `all` or `swarm`. */
   readonly onlyByName?: true;
-  /**
-   * If set, the kind of fault takes nodes down. That would mask link and message faults, so the scheduler avoids
-   * running it at the same time as other kinds.
-   */
-  readonly exclusive?: true;
   /** If set, the fault uses random numbers while it is active, from the seed in its parameters. */
   readonly usesRandomness?: true;
-  /** The number of the kind's shapes that may be active at once. The default is 1. */
-  readonly maxConcurrent?: number;
   /** If set, the affected nodes do not serve clients during the fault. */
   readonly silences?: true;
   /** If set, the kind can happen to any system, so a run in which it never took effect lists it as not tested. */
@@ -57,11 +50,11 @@ export interface FaultKindSpec {
   readonly diskAccess?: (external: boolean) => DiskAccess | undefined;
   /** If set, a user's nemesis must name one of `shapes`. Otherwise the shape is only a label for the nodes and links. */
   readonly requiresShape?: true;
-  /** How often fitted schedules draw the kind, relative to the others. Most published failures need a partition or a crash. */
+  /** How often episodes draw the kind, relative to the others. Most published failures need a partition or a crash. */
   readonly weight: number;
   /** Returns whether a shape loses all data that is not on disk. */
   readonly needsDurability?: (shape: string, external: boolean) => boolean;
-  /** Returns the reason why fitted schedules use the kind on this system only if the user names it, if there is one. */
+  /** Returns the reason why a run uses the kind on this system only if the user names it, if there is one. */
   readonly explainExclusion?: (target: TargetTraits) => string | undefined;
   /** Returns a limitation of the runs that inject the kind into this system, if there is one. */
   readonly warning?: (target: TargetTraits) => string | undefined;

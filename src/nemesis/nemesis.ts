@@ -21,8 +21,6 @@ export interface FaultChoice {
    * which shapes.
    */
   readonly swarm?: true;
-  /** A factor, chosen by the seed, for the share of affected messages or packets. The default is 1. */
-  readonly strength?: number;
 }
 
 const JEPSEN_ALIASES: ReadonlyMap<string, FaultKind> = new Map([['packet', 'loss']]);

@@ -16,7 +16,7 @@ import type { TestSetup } from './setup/test-setup.ts';
 import { detectFailover } from './setup/detect-failover.ts';
 import { warnOfBugFlags } from './plan/plan-bugs.ts';
 import { listWarnings } from './plan/plan-warnings.ts';
-import { warnOfSchedule } from './plan/schedule-warnings.ts';
+import { warnOfIgnoredWords } from './plan/nemesis-words.ts';
 
 import { listWeaknesses } from './obligations/obligation.ts';
 import { concludeRun } from './conclude-run.ts';
@@ -126,7 +126,7 @@ function collectWarnings(
   const { warnings = [], subject } = context;
   const ofFlags =
     options.plan === undefined
-      ? [...warnOfBugFlags(request, subject), ...warnOfSchedule(request, plan, context)]
+      ? [...warnOfBugFlags(request, subject), ...warnOfIgnoredWords(request)]
       : [];
   return [...warnings, ...listWeaknesses(unmet), ...listWarnings(plan, subject), ...ofFlags];
 }

@@ -14,7 +14,7 @@ import { type ShardInfo, shardInfo } from '../../runner/setup/shard.ts';
 import type { SimulatedBatch } from '../../kv/simulate/simulated-batch.ts';
 import { requestsSimulator } from '../../runner/setup/deployment.ts';
 import { listWarnings } from '../../runner/plan/plan-warnings.ts';
-import { warnOfSchedule } from '../../runner/plan/schedule-warnings.ts';
+import { warnOfIgnoredWords } from '../../runner/plan/nemesis-words.ts';
 import { canShowLiveView } from '../terminal.ts';
 import { formatGaps, unrecordedLines } from './batch-text.ts';
 import { trackChanges } from './changes.ts';
@@ -65,7 +65,7 @@ export async function printPlans(options: SessionOptions): Promise<Plan> {
     const plan = makePlan(setup.request, seeds[0] as number, setup.context);
     for (const line of [headline(plan), ...describeUserCluster(plan)]) options.print(line);
     if (plan.knobs !== undefined) options.print(`settings: ${describeKnobs(plan)}`);
-    const ofFlags = warnOfSchedule(setup.request, plan, setup.context);
+    const ofFlags = warnOfIgnoredWords(setup.request);
     for (const warning of [...listWarnings(plan, setup.context.subject), ...ofFlags])
       options.print(warningLine(warning));
     for (const line of formatSchedule(plan, plan.nodes)) options.print(`  ${line}`);

@@ -1,6 +1,6 @@
 /** Runs many simulated seeds and prints their progress and results. */
 import { makePlan } from '../../runner/plan/make-plan.ts';
-import { warnOfSchedule } from '../../runner/plan/schedule-warnings.ts';
+import { warnOfIgnoredWords } from '../../runner/plan/nemesis-words.ts';
 import { type SimulatedBatch, runSimulatedBatch } from '../../kv/simulate/simulated-batch.ts';
 import type { TestSetup } from '../../runner/setup/test-setup.ts';
 import { formatBatchProgress, summarizeBatch } from './batch-text.ts';
@@ -33,8 +33,7 @@ export async function simulateSeeds(
   const range = `seeds ${first}..${seeds.at(-1)}`;
   const plan = makePlan(setup.request, first, setup.context);
   log(headline(plan, range));
-  for (const warning of warnOfSchedule(setup.request, plan, setup.context))
-    log(warningLine(warning));
+  for (const warning of warnOfIgnoredWords(setup.request)) log(warningLine(warning));
   let lastPrintMs = performance.now();
   const batch = await runSimulatedBatch(seeds, {
     request: setup.request,

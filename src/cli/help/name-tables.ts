@@ -5,7 +5,7 @@ import * as elle from '../../checkers/elle/models.ts';
 import { kindOfModel, MODEL_NAMES, OPERATIONS } from '../../checkers/models/models.ts';
 import { findProperty } from '../../checkers/properties/properties.ts';
 import { FAULT_KINDS, type FaultKind, shapeNames } from '../../nemesis/kinds.ts';
-import { DEFAULT_NEMESIS } from '../../runner/plan/default-faults.ts';
+import { DEFAULT_NEMESIS } from '../../runner/plan/fault-set.ts';
 import { loadWorkload, WORKLOADS } from '../../runner/setup/user-modules.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../../kv/protocols/protocols.ts';
 import { firstSentence } from './short-help.ts';

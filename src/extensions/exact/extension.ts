@@ -8,7 +8,7 @@ export async function createExactExtension(request: PlanRequest): Promise<Extens
   const [runtime, exact] = (await import('./exact-runtime.ts')).createExactRuntime(request);
   return {
     deploy: (target) => deployOn(runtime, target),
-    isClassic: true,
+    timedAs: 'an exact run',
     amendPlan: (plan) => ({ ...plan, exact }),
     record: async (run) => (await import('./record-in-guest.ts')).recordInGuest(run),
     addResults: async (run, { needsReplay, attempts }) => ({

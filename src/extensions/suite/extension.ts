@@ -52,7 +52,7 @@ export function createSuiteExtension(request: PlanRequest): Extension | undefine
   const common: Extension = {
     // A process reports each assertion only once.
     needsOwnCluster: true,
-    isClassic: true,
+    timedAs: 'a suite',
     companion: new URL(`./suite-host${extname(import.meta.url)}`, import.meta.url).href,
     ...(request.suite && { defaultKinds: DEFAULT_KINDS, findsClients: true }),
     amendPlan: (plan, flags, context) => ({

@@ -38,7 +38,7 @@ export async function createTestExtension(
   return {
     test: test.value,
     system,
-    isClassic: true,
+    timedAs: 'a test file',
     ...planTest(test.value),
     ...deploySystem(system),
     // The roles of the services depend on whether the subject is a store or an application.

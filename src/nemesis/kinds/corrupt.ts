@@ -17,7 +17,6 @@ const POLL_INTERVAL_MS = 100;
 export const corrupt: FaultKindSpec = {
   needs: 'dataFiles',
   onlyByName: true,
-  exclusive: true,
   silences: true,
   usesRandomness: true,
   weight: 2,

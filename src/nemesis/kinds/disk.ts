@@ -25,7 +25,7 @@ export const disk: FaultKindSpec = {
   requiresShape: true,
   outlastsRun: (shape) => shape !== 'slow',
   diskAccess: (external) => (external ? 'mounted' : undefined),
-  needsDurability: (shape, external) => external && shape !== 'slow',
+  needsDurability: (_, external) => external,
   exclusionWord: 'disk',
   colors: ['#9c3f74', '#f29bc8'],
   costs: (shape) => (shape === 'slow' ? 'nothing' : 'memory'),

@@ -19,7 +19,6 @@ const ROLLING_KILL_NS = 8e9;
 
 export const kill: FaultKindSpec = {
   needs: 'program',
-  exclusive: true,
   silences: true,
   weight: 8,
   common: true,

@@ -56,7 +56,6 @@ const shapes: Readonly<Record<string, MessageShapeSpec>> = {
 export const messages: FaultKindSpec = {
   needs: 'messages',
   usesRandomness: true,
-  maxConcurrent: 3,
   weight: 3,
   requiresShape: true,
   colors: ['#2b7a3a', '#7fd492'],

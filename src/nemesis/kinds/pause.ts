@@ -8,7 +8,6 @@ import { all } from '../work.ts';
 
 export const pause: FaultKindSpec = {
   needs: 'program',
-  exclusive: true,
   silences: true,
   weight: 4,
   common: true,

@@ -7,7 +7,6 @@ import { all } from '../work.ts';
 export const power: FaultKindSpec = {
   needs: 'mountedDisks',
   onlyByName: true,
-  exclusive: true,
   silences: true,
   weight: 4,
   common: true,

@@ -34,7 +34,6 @@ function replacePods(how: Replacement): Omit<FaultKindSpec, 'shapes' | 'weight'>
   return {
     needs: 'controllers',
     onlyByName: true,
-    exclusive: true,
     restarts: true,
     // Replacing a pod causes the same failover as a kill.
     sharesCaveatsWith: 'kill',

@@ -6,7 +6,6 @@ import type { FaultKindSpec } from '../kind.ts';
 export const restart: FaultKindSpec = {
   needs: 'shutdown',
   onlyByName: true,
-  exclusive: true,
   silences: true,
   restarts: true,
   weight: 1,

@@ -10,7 +10,6 @@ export const NO_UPGRADE = 'upgrades are planned by --upgrade-to, not by --nemesi
 export const upgrade: FaultKindSpec = {
   needs: 'upgrades',
   onlyByName: true,
-  exclusive: true,
   silences: true,
   restarts: true,
   // An operator would not upgrade the next node either.

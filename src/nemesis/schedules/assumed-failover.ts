@@ -1,7 +1,7 @@
-/** The failover times that are assumed if neither the user nor the target states one. Each determines the schedules of seeds. */
+/** The failover times that are assumed if neither the user nor the target states one. */
 export const ASSUMED_FAILOVER_MS = {
-  /** This is the unit of time of the fitted schedules. */
-  fitted: 1000,
+  /** This is the unit of time of the schedules. */
+  unit: 1000,
   /** At least one stall of a third-party system must last this long, to outlast its leases and timeouts. */
   thirdParty: 2500,
   /** A cluster of services, in Compose or Kubernetes, is treated as if it had stated this time. */

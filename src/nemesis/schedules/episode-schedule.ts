@@ -1,205 +1,276 @@
 /**
- * Draws the episodes of a plain run, which follow its handovers. Handovers are scripted, and keep the system nearly idle.
- * An episode lets it get busy on a whole network, and then injects random faults, because the races of an implementation
- * need requests in flight.
+ * Draws the episodes, which are the one random schedule. Handovers are scripted, and keep the system nearly idle. An
+ * episode lets it get busy, and then injects a few faults, because the races of an implementation need requests in flight.
+ * The episodes of a sequence follow each other, and those of different sequences overlap.
  */
-import type { NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
-import { cut, linkSelection, nodeSelection } from '../draw.ts';
-import type { Fault } from '../fault.ts';
-import type { FaultKind } from '../kinds.ts';
+import { isRolling, killsNodes, REJOIN_NS } from '../constraints.ts';
+import { nodeSelection } from '../draw.ts';
+import { type Fault, HANDOVER_SEQUENCE, sortByStart } from '../fault.ts';
+import { aimAtGroups } from '../groups.ts';
+import { type FaultKind, KINDS } from '../kinds.ts';
+import type { FaultChoice } from '../nemesis.ts';
+import { drawFault } from './episode-faults.ts';
+import { type EpisodeOptions, WAIT_FAILOVERS } from './episode-options.ts';
+import { planRecoveries } from './episode-recoveries.ts';
+import { cycleShapes, dealShapes, listOpening, type Shape } from './episode-shapes.ts';
+import { drawMessageFaults } from './message-schedule.ts';
 
-export interface EpisodeOptions {
-  /** The reason for each action that the run must not draw. Without `isolation`, it draws none. */
-  readonly obstacles: Readonly<Record<string, string>>;
-  /** Whether the system can be asked for its leader. */
-  readonly knowsLeader: boolean;
-  /** Whether the system tolerates only one fault at a time, after it has settled. */
-  readonly isFragile: boolean;
-}
-
-interface Cluster {
-  readonly replicas: readonly NodeName[];
-  readonly bystanders: readonly NodeName[];
-  readonly failoverNs: number;
-  /** How long a fragile system may take to settle. */
-  readonly settleNs: number;
-  readonly data: 'memory' | 'disk' | undefined;
-  readonly fixedLeader?: boolean;
-}
-
-/** The episodes fill the period if it has an end. */
-export interface EpisodePeriod {
+export interface EpisodePlan {
+  readonly choices: readonly FaultChoice[];
+  /** The kinds that get a fault however little time there is. */
+  readonly required: readonly FaultKind[];
+  /** The episodes that follow the first fault of each kind. */
+  readonly inserted: readonly (readonly Fault[])[];
   readonly fromNs: number;
-  readonly toNs?: number | undefined;
+  readonly lengthNs: number;
+  /** Whether the run ends after this length. Otherwise every fault occurs, however long the system makes it wait. */
+  readonly isLimited: boolean;
 }
 
-/** The faults of each action, which affect the same node at the same time. */
-const ACTIONS = {
-  kill: ['kill'],
-  pause: ['pause'],
-  isolation: ['partition'],
-  'isolation with a pause': ['partition', 'pause'],
-  removal: ['member'],
-} as const satisfies Record<string, readonly FaultKind[]>;
-
-type Action = keyof typeof ACTIONS;
-
-/** One action on one node. */
-interface Draw {
-  readonly action: Action;
-  readonly node: NodeName;
-  readonly hitsLeader: boolean;
-  readonly forNs: number;
+/** One fault of an episode, before it has a time. */
+interface Action {
+  readonly fault: Fault;
+  readonly name: string;
+  readonly isRequired?: boolean;
+  /** Whether the fault is due as soon as the previous one has been healed. */
+  readonly isImmediate?: boolean;
+  readonly seeksLeader?: boolean;
 }
 
-export const ACTION_NAMES = Object.keys(ACTIONS) as Action[];
-/** The action that crashes all nodes, and restarts them with the default settings. */
+/** The actions that crash all nodes to restore the default settings, and that consist of two faults. */
 export const RESTART = 'restart';
+const PAUSED_ISOLATION = 'isolation with a pause';
 
-const SEQUENCE = 2;
-const ROUNDS = 3;
 const MAX_FAULTS_PER_EPISODE = 3;
-/** The duration of a fault in percent of a failover, so that the node returns before, during or after the election. */
-const PERCENTS = [40, 110] as const;
-/** A fragile system takes long to readmit a node that it has given up on, which its handovers have already tested. */
-const FRAGILE_PERCENTS = [10, 40] as const;
-/** The limits of the waits for the system to serve again and to get busy, in failovers. */
-const RECOVERY_FAILOVERS = 3;
+/** The limit of the wait for the system to get busy, in failovers. */
 const BUSY_FAILOVERS = 0.5;
-/** The planned time between two faults, in failovers. The waits come on top of it. */
-const GAP_FAILOVERS = 0.05;
-/** No fault starts this many failovers before the end of the period. */
+/** No fault starts in the last failovers of a limited run, unless they are more than this share of it. */
 const END_FAILOVERS = 1.5;
+const MAX_END_SHARE = 0.2;
+/** If the required faults must share a short time, each may last for this part of its turn, and each wait for that part. */
+const FAULT_SHARE = 0.65;
+const WAIT_SHARE = 0.1;
+/** A membership change takes about as long as this many other faults. */
+const MEMBER_FACTOR = 3;
 const RESTART_NS = 30e6;
 /** A run of many hours has longer gaps instead of more faults, so that its plan can be stored and printed. */
 const MAX_FAULTS = 10_000;
 
-/** Returns whether the run may have episodes, and draw this action in them. */
-export function hasEpisodes(
-  options: EpisodeOptions | undefined,
-  action: Action = 'isolation',
-): boolean {
-  return options !== undefined && options.obstacles[action] === undefined;
-}
-
-export function buildEpisodes(
-  random: Random,
-  { fromNs, toNs }: EpisodePeriod,
-  cluster: Cluster,
-  options: EpisodeOptions,
-): Fault[] {
-  const { failoverNs } = cluster;
-  const deadlineNs = toNs && Math.round(toNs - END_FAILOVERS * failoverNs);
-  const lengthNs = deadlineNs === undefined ? undefined : deadlineNs - fromNs;
-  if (!hasEpisodes(options) || (lengthNs !== undefined && lengthNs <= 0)) return [];
-  const gapNs = Math.round(Math.max(GAP_FAILOVERS * failoverNs, (lengthNs ?? 0) / MAX_FAULTS));
-  const draws = drawActions(random, lengthNs, gapNs, cluster, options);
-  const episodes = group(random, draws, options.isFragile ? 1 : MAX_FAULTS_PER_EPISODE).map(
-    (episode, i) =>
-      episode.map((draw, j) => toFaults(draw, i + 1, j === episode.length - 1, cluster)),
+/** Returns the faults in time order. Every shape in `choices` must be possible on the nodes. */
+export function buildEpisodes(random: Random, plan: EpisodePlan, options: EpisodeOptions): Fault[] {
+  const { variation, services, endpoints } = options;
+  const { chains, background } = drawMessageFaults(random.split('messages'), plan, options);
+  const recoveries = variation.staysOnNode && planRecoveries(random, plan.choices, options);
+  // A chain sets its own pace, so episodes only add the kinds that it lacks.
+  const required = plan.required.filter((kind) => !chains[0]?.some((each) => each.kind === kind));
+  const choices = plan.choices.filter(
+    ({ kind }) => !variation.staysOnNode && (chains.length === 0 || required.includes(kind)),
   );
-  // The handovers have had the knobs, so most episodes get the defaults. Waits leave time for only half of those that fill a period.
-  const expected = lengthNs === undefined ? episodes.length : episodes.length / 2;
-  const lastWithKnobs = episodes[Math.max(0, Math.floor(expected / 3) - 1)];
-  if (options.obstacles[RESTART] === undefined)
-    lastWithKnobs?.push([toRestart(lastWithKnobs.flat(), cluster)]);
-  let atNs = fromNs;
-  return episodes.flat().flatMap((faults) => {
-    const timing = {
-      atNs: atNs + gapNs,
-      sequence: SEQUENCE,
-      recoveryNs: Math.round(RECOVERY_FAILOVERS * failoverNs),
-      waitNs: Math.round(BUSY_FAILOVERS * failoverNs),
-      ...(options.isFragile && { settleNs: cluster.settleNs }),
-      ...(deadlineNs !== undefined && { deadlineNs }),
-    };
-    atNs = timing.atNs + (faults[0]?.forNs ?? 0);
-    return faults.map((fault) => ({ ...fault, ...timing }));
+  const sequences = dealShapes(random.split('shapes'), choices, required, options).map(
+    (shapes, i) => {
+      const own = { ...plan, required, inserted: i === 0 ? plan.inserted : [] };
+      const source = random.split(`sequence ${i}`);
+      const episodes = drawEpisodes(source, shapes, own, options);
+      const aimed = services && aimAtGroups(source, listDrawn(episodes), services, endpoints);
+      const moved = episodes.map((episode) =>
+        episode.map((action) => ({ ...action, fault: aimed?.shift() ?? action.fault })),
+      );
+      return addInserted(moved, shapes, own, i === 0 && options.restarts, options);
+    },
+  );
+  if (recoveries) {
+    sequences.push(fill(plan, options, () => toActions(recoveries.drawEpisode())));
+    const whole = { atNs: plan.fromNs, forNs: plan.lengthNs };
+    if (recoveries.background) background.push([{ ...recoveries.background, ...whole }]);
+  }
+  let count = 0;
+  const timed = sequences.map((episodes) => {
+    const faults = layOut(random, episodes, count, plan, options);
+    count += episodes.length;
+    return faults;
   });
+  // Without a sequence, a fault starts at its planned time, and the run may order the faults itself.
+  if (options.isTimed && variation.hasBackground) return timed.flat();
+  return sortByStart(
+    [...timed, ...chains, ...background].flatMap((faults, i) =>
+      faults.map((fault) => ({ ...fault, sequence: HANDOVER_SEQUENCE + 1 + i })),
+    ),
+  );
 }
 
-/**
- * Draws rounds of all permitted actions in a random order. Without a length, there are three, of which only the first has a
- * removal, which takes as long as several other actions. A fragile system is slow to settle, and gets only that round.
- */
-function drawActions(
+function drawEpisodes(
   random: Random,
-  lengthNs: number | undefined,
-  gapNs: number,
-  { replicas, failoverNs, fixedLeader }: Cluster,
-  { obstacles, knowsLeader, isFragile }: EpisodeOptions,
-): Draw[] {
-  const permitted = ACTION_NAMES.filter((action) => obstacles[action] === undefined);
-  const [minPercent, maxPercent] = isFragile ? FRAGILE_PERCENTS : PERCENTS;
-  const nodes = random.shuffle(replicas);
-  const draws: Draw[] = [];
-  let plannedNs = 0;
-  const drawRound = (actions: readonly Action[]): void => {
-    // One action of each round takes the next node in turn, so that a follower falls behind while the others serve.
-    const spared = random.pick(actions.filter((action) => action !== 'removal'));
-    for (const action of random.shuffle(actions)) {
-      const sparesLeader = action === 'removal' && fixedLeader === true;
-      const candidates = nodes.filter((node) => !sparesLeader || node !== replicas[0]);
-      const node = candidates[draws.length % candidates.length] as NodeName;
-      const forNs = Math.round((random.between(minPercent, maxPercent) * failoverNs) / 100);
-      const hitsLeader = knowsLeader && !sparesLeader && action !== spared;
-      draws.push({ action, node, hitsLeader, forNs });
-      plannedNs += gapNs + forNs;
-    }
+  shapes: readonly Shape[],
+  plan: EpisodePlan,
+  options: EpisodeOptions,
+): Action[][] {
+  const { variation, triggers, failoverNs, settleNs, durable } = options;
+  const style = {
+    lengths: variation.kept ? [random.pick(variation.lengths)] : variation.lengths,
+    strength: random.pick(variation.strengths),
   };
-  drawRound(permitted);
-  if (lengthNs !== undefined) while (plannedNs < lengthNs) drawRound(permitted);
-  else if (!isFragile)
-    for (let i = 1; i < ROUNDS; i++) drawRound(permitted.filter((action) => action !== 'removal'));
-  return draws;
+  const trigger = variation.followsOperations &&
+    triggers.length > 0 &&
+    random.chance(1, 2) && { after: random.pick(triggers), waitNs: WAIT_FAILOVERS * failoverNs };
+  const opening = listOpening(random, shapes, plan.required, options);
+  const required = opening.filter(
+    ({ kind, pauses }) => plan.required.includes(kind) && !(pauses && plan.isLimited),
+  );
+  const deck = cycleShapes(random, shapes, opening);
+  const drawAction = (isLast: boolean): Action => {
+    const shape = deck.next().value;
+    const isRequired = required[0] === shape && required.shift() !== undefined;
+    const fault = { ...drawFault(random, shape, style, options, isRequired), ...trigger };
+    // The next fault of the episode may then find the node in its recovery.
+    const interrupts = fault.kind === 'kill' && durable && !isLast && !options.isTimed;
+    return {
+      fault: interrupts && !isRolling(fault) ? { ...fault, awaitsRestart: false } : fault,
+      name: shape.pauses ? PAUSED_ISOLATION : shape.kind,
+      isRequired,
+      seeksLeader: isRequired || random.chance(variation.leaderQuarters, 4),
+    };
+  };
+  const drawEpisode = (): Action[] => {
+    const length = settleNs === undefined ? random.between(1, MAX_FAULTS_PER_EPISODE) : 1;
+    return Array.from({ length }, (_, i) => drawAction(i === length - 1));
+  };
+  return fill(plan, options, drawEpisode, () => required.length > 0);
 }
 
-function group(random: Random, draws: readonly Draw[], maxSize: number): Draw[][] {
-  const episodes: Draw[][] = [];
-  for (let i = 0; i < draws.length;) {
-    const size = random.between(1, maxSize);
-    episodes.push(draws.slice(i, i + size));
-    i += size;
+/** Draws episodes until they would take the planned time even if no fault had to wait. */
+function fill(
+  { lengthNs, isLimited }: EpisodePlan,
+  options: EpisodeOptions,
+  drawEpisode: () => Action[],
+  isIncomplete = (): boolean => false,
+): Action[][] {
+  const { variation, intervalNs, failoverNs, needsRejoinTime } = options;
+  const leastGapNs = intervalNs ?? failoverNs * Math.min(...variation.gaps);
+  const episodes: Action[][] = [];
+  for (let plannedNs = 0; plannedNs < lengthNs || isIncomplete();) {
+    const episode = drawEpisode();
+    episodes.push(episode);
+    for (const { fault } of episode)
+      plannedNs +=
+        Math.max(leastGapNs, lengthNs / MAX_FAULTS) +
+        (needsRejoinTime && killsNodes(fault) ? REJOIN_NS / 2 : 0) +
+        fault.forNs * (fault.kind === 'member' && !isLimited ? MEMBER_FACTOR : 1);
   }
   return episodes;
 }
 
-type Untimed = Omit<Fault, 'atNs'>;
-
-function toFaults(
-  { action, node, hitsLeader, forNs }: Draw,
-  number: number,
-  isLast: boolean,
-  { replicas, bystanders, data }: Cluster,
-): Untimed[] {
-  const others = [...replicas.filter((each) => each !== node), ...bystanders];
-  const spares = data === 'memory' ? { survivors: replicas.length - 1 } : {};
-  const selections = {
-    // The next fault of the episode may then find the node in its recovery.
-    kill: { ...nodeSelection([node], spares), ...(!isLast && { awaitsRestart: false }) },
-    pause: nodeSelection([node]),
-    partition: linkSelection(cut([node], others), [node]),
-    member: { ...nodeSelection([node], spares), shape: 'leave' },
-  };
-  return ACTIONS[action].map((kind, i) => ({
-    id: 0,
-    kind,
-    shape: 'one',
-    ...selections[kind],
-    forNs,
-    episode: { number, action, ...(hitsLeader && { leaders: replicas }) },
-    ...(i > 0 && { accompanies: true }),
-  }));
+function listDrawn(episodes: readonly (readonly Action[])[]): Fault[] {
+  return episodes.flat().map(({ fault }) => fault);
 }
 
-function toRestart([first]: readonly Untimed[], { replicas }: Cluster): Untimed {
-  return {
-    ...nodeSelection(replicas, { defaults: 1 }),
-    id: 0,
-    kind: 'kill',
-    shape: 'all',
-    forNs: RESTART_NS,
-    episode: { number: first?.episode?.number ?? 1, action: RESTART },
-  };
+function toActions(faults: readonly Fault[]): Action[] {
+  return faults.map((fault, i) => ({ fault, name: fault.kind, isImmediate: i > 0 }));
+}
+
+/** The handovers have had the knobs, so most episodes get the defaults. */
+function addInserted(
+  episodes: Action[][],
+  shapes: readonly Shape[],
+  { inserted, isLimited }: EpisodePlan,
+  restarts: boolean,
+  { nodes }: EpisodeOptions,
+): Action[][] {
+  const afterRequired = 1 + episodes.findLastIndex((each) => each.some((one) => one.isRequired));
+  const all = episodes.toSpliced(afterRequired, 0, ...inserted.map(toActions));
+  if (!restarts || !shapes.some(({ kind }) => kind === 'kill')) return all;
+  // Waits leave time for only half of the episodes that fill a limit.
+  const third = Math.floor(episodes.length / (isLimited ? 6 : 3));
+  const crash = { ...nodeSelection(nodes, { defaults: 1 }), kind: 'kill', shape: 'all' } as const;
+  const fault = { ...crash, id: 0, atNs: 0, forNs: RESTART_NS };
+  all[Math.max(0, third - 1, isLimited ? afterRequired - 1 : 0)]?.push({ fault, name: RESTART });
+  return all;
+}
+
+/** Gives the actions of one sequence their times, their waits and their companions. */
+function layOut(
+  random: Random,
+  episodes: readonly (readonly Action[])[],
+  precedingEpisodes: number,
+  { fromNs, lengthNs, isLimited }: EpisodePlan,
+  options: EpisodeOptions,
+): Fault[] {
+  const { variation, failoverNs, intervalNs, settleNs, isTimed } = options;
+  const endNs = isLimited ? fromNs + lengthNs : Infinity;
+  const deadlineNs = Math.round(
+    endNs - Math.min(END_FAILOVERS * failoverNs, MAX_END_SHARE * lengthNs),
+  );
+  const turnNs = (endNs - fromNs) / episodes.flat().filter((each) => each.isRequired).length;
+  const meanGapNs = Math.max(failoverNs * random.pick(variation.gaps), lengthNs / MAX_FAULTS);
+  const waits = !variation.skipsWaits && !(isTimed && variation.hasBackground);
+  const faults: Fault[] = [];
+  let atNs = fromNs;
+  for (const [i, episode] of episodes.entries())
+    for (const action of episode) {
+      const { fault, isRequired, isImmediate } = action;
+      const fit = (ns: number, share: number): number =>
+        Math.round(Math.min(ns, isRequired ? share * turnNs : Infinity));
+      const gapNs = ((intervalNs ?? meanGapNs) * random.between(50, 150)) / 100;
+      if (faults.length === 0) atNs += fit(Math.min(gapNs, (endNs - fromNs) / 4), 2 * WAIT_SHARE);
+      else if (!isImmediate) atNs += intervalNs ? Math.round(gapNs) : fit(gapNs, WAIT_SHARE);
+      atNs = spareLastCopy(fault, atNs, faults, options);
+      const forNs = Math.min(fit(fault.forNs, FAULT_SHARE), endNs - atNs);
+      const isOver = isTimed && !isRequired && atNs > fromNs + lengthNs;
+      if (forNs <= 0 || isOver) return faults;
+      const timing = {
+        atNs,
+        forNs,
+        ...(waits && !isImmediate && { recoveryNs: fit(WAIT_FAILOVERS * failoverNs, FAULT_SHARE) }),
+        ...(isLimited && !isRequired && !isTimed && { deadlineNs }),
+      };
+      atNs += forNs;
+      if (isTimed) {
+        faults.push({ ...fault, ...timing });
+        continue;
+      }
+      const busyNs = waits ? BUSY_FAILOVERS * failoverNs : 0;
+      const waiting = {
+        ...timing,
+        waitNs: fit(fault.waitNs ?? busyNs, WAIT_SHARE),
+        ...(settleNs !== undefined && !isImmediate && { settleNs }),
+      };
+      const number = precedingEpisodes + i + 1;
+      faults.push(...expand({ ...action, fault: { ...fault, ...waiting } }, number, options));
+    }
+  return faults;
+}
+
+/**
+ * Returns the time from which a fault cannot destroy the last copy of data in memory. A system that reports which nodes
+ * have the data needs no wait, because the parameter `survivors` then spares them. Any other gets faults that never
+ * overlap, crash only some of its nodes, and leave those of the previous fault the time to copy the data again.
+ */
+function spareLastCopy(
+  fault: Fault,
+  atNs: number,
+  earlier: readonly Fault[],
+  { needsRejoinTime }: EpisodeOptions,
+): number {
+  if (!needsRejoinTime || !killsNodes(fault)) return atNs;
+  const last = earlier.findLast(({ kind, shape }) => KINDS[kind].costs(shape) !== 'nothing');
+  return last === undefined ? atNs : Math.max(atNs, last.atNs + last.forNs + REJOIN_NS);
+}
+
+function expand(
+  { fault, name, seeksLeader }: Action,
+  number: number,
+  { leaders, fixedLeader }: EpisodeOptions,
+): Fault[] {
+  const { kind, shape, nodes } = fault;
+  const isMovable =
+    nodes !== 'leader' &&
+    leaders.includes(nodes[0] as string) &&
+    shape !== 'all' &&
+    // File damage is permanent, so it must stay on one minority.
+    kind !== 'corrupt' &&
+    !(kind === 'member' && fixedLeader);
+  const episode = { number, action: name, ...(seeksLeader && isMovable && { leaders }) };
+  const first = { ...fault, episode };
+  if (name !== PAUSED_ISOLATION) return [first];
+  return [first, { ...first, ...nodeSelection(nodes), kind: 'pause', accompanies: true }];
 }

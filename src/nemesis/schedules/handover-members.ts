@@ -1,6 +1,5 @@
 /** Chooses the membership changes of a run with handovers. */
 import type { NodeName } from '../../base/operation.ts';
-import type { Random } from '../../base/random.ts';
 import { linkSelection, nodeSelection } from '../draw.ts';
 import type { Fault } from '../fault.ts';
 import type { Link, Selection } from '../selection.ts';
@@ -13,8 +12,6 @@ type Change = Omit<Fault, 'id' | 'forNs'> & Pick<Selection, 'forNs'>;
 const AFTER_CUT_NS = 1e6;
 /** Healing waits for the network in any case, so a longer time would only slow down the retry of refused requests. */
 const REQUESTS_NS = 1e9;
-/** The time for which the load runs on a membership that a single change has produced. */
-const SINGLE_CHANGE_NS = 300e6;
 
 /** Returns the changes that accompany a move. They stay in force until the network is healed. */
 export function listChanges(
@@ -37,24 +34,6 @@ export function listChanges(
   // so that the replacement adds no further node to those that must be restored.
   const count = connected.length - cutOff.length + 1;
   return [requestRemovals(cutOff, connected.slice(0, count))];
-}
-
-/**
- * Returns a leave and a join that follow each other on a healed network. They are all that a system gets whose data or
- * quorum depends on its members, or that has no failover.
- */
-export function drawSingleChanges(
-  random: Random,
-  replicas: readonly NodeName[],
-  fixedLeader = false,
-): Omit<Fault, 'id' | 'atNs'>[] {
-  const change = (shape: string, selection: Selection) =>
-    ({ ...selection, kind: 'member', shape, forNs: SINGLE_CHANGE_NS }) as const;
-  const leaving = random.pick(replicas.slice(fixedLeader ? 1 : 0));
-  return [
-    change('leave', nodeSelection([leaving], { survivors: replicas.length - 1 })),
-    change('join', nodeSelection([])),
-  ];
 }
 
 /** The schedule does not know which of the recipients leads, so each gets every request. */

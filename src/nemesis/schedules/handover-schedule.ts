@@ -9,11 +9,17 @@ import { given } from '../../base/given.ts';
 import type { NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import { allLinks, cut, inOrder, linkSelection } from '../draw.ts';
-import type { CoverageGoal, Fault, Handover, MoveSequence, Schedule } from '../fault.ts';
+import {
+  type CoverageGoal,
+  type Fault,
+  type Handover,
+  HANDOVER_SEQUENCE,
+  type MoveSequence,
+  type Schedule,
+} from '../fault.ts';
 import type { FaultKind } from '../kinds.ts';
-import { type EpisodeOptions, hasEpisodes } from './episode-schedule.ts';
 import { type CompanionOptions, Companions } from './handover-companions.ts';
-import { drawSingleChanges, listChanges } from './handover-members.ts';
+import { listChanges } from './handover-members.ts';
 import {
   addMemberChanges,
   drawRound,
@@ -30,6 +36,8 @@ import {
 } from './handover-moves.ts';
 
 export interface HandoverOptions extends CompanionOptions {
+  /** The kinds that accompany the handovers. */
+  readonly kinds: readonly FaultKind[];
   /** The nodes other than the replicas that lose their links to a replica that is cut off. */
   readonly bystanders: readonly NodeName[];
   readonly failoverNs: number;
@@ -39,10 +47,8 @@ export interface HandoverOptions extends CompanionOptions {
   readonly delaysLinks: boolean;
   /** Whether the quorum follows the membership, so that a majority would lose it in the next handover. */
   readonly dynamicQuorum?: boolean;
-  /** Whether the membership changes during moves, or only by single changes while all nodes serve. */
-  readonly membership?: 'moves' | 'single' | undefined;
-  /** Whether the system has no failover, so that its first node must remain a member. */
-  readonly fixedLeader?: boolean;
+  /** Whether the membership changes during moves. */
+  readonly changesMembers?: boolean;
   /** Whether hermes chooses when the clients read and when they update. */
   readonly steersLoad?: boolean;
   /** Whether hermes can observe a node's writes without mounting its disk. */
@@ -51,8 +57,8 @@ export interface HandoverOptions extends CompanionOptions {
   readonly rounds?: number | undefined;
   /** The operations that the handovers may spend, if the user has limited them. */
   readonly ops?: number | undefined;
-  /** If set, episodes follow the handovers, and replace the repetitions of their sequences. */
-  readonly episodes?: EpisodeOptions | undefined;
+  /** Whether episodes follow the handovers, and replace the repetitions of their sequences. */
+  readonly hasEpisodes?: boolean;
 }
 
 /** The part of a run that the handovers fill. */
@@ -63,7 +69,6 @@ interface Period {
   readonly backgroundNs?: number;
 }
 
-const SEQUENCE = 1;
 /** The least duration of a handover, its limit, and its least duration if the old leader may still serve, in failovers. */
 const MIN_FAILOVERS = 0.25;
 const MAX_FAILOVERS = 3;
@@ -85,8 +90,6 @@ const RESTART_NS = 10e9;
 /** The time that a membership change gets to commit, and that a restarted node gets to win an election, in failovers. */
 const COMMIT_FAILOVERS = 0.4;
 const REELECTION_FAILOVERS = 1.5;
-/** A shorter period has no time for single membership changes before its handovers. */
-const MIN_CHANGE_FAILOVERS = 8;
 /** The coverage of a run: its updates, and its handovers if the system allows no moves. */
 const GOAL_UPDATES = 200;
 const GOAL_HANDOVERS = 6;
@@ -109,17 +112,15 @@ const MAX_HANDOVERS = 30_000;
 /** These moves follow the goal if no opening precedes the handovers, because they add the most updates. */
 const BUSY_MOVES: readonly Move[] = Array(3).fill({ updates: 'many' });
 
-/** Returns the kinds that the handovers inject themselves. The others need a schedule of their own. */
-export function listHandoverKinds({ data }: HandoverOptions): FaultKind[] {
+/** Returns the kinds that can accompany handovers. */
+export function listHandoverKinds(data: HandoverOptions['data']): FaultKind[] {
   const kinds: FaultKind[] = ['partition', 'pause', 'kill', 'disconnect', 'messages'];
   return data === 'disk' ? [...kinds, 'power'] : kinds;
 }
 
 /** Returns the time in which the handovers are expected to attempt each of their sequences once. */
-export function expectRoundNs(kinds: readonly FaultKind[], options: HandoverOptions): number {
-  const names = selectSequences(kinds, options).flatMap(({ name, obstacle }) =>
-    obstacle ? [] : name,
-  );
+export function expectRoundNs(options: HandoverOptions): number {
+  const names = selectSequences(options).flatMap(({ name, obstacle }) => (obstacle ? [] : name));
   return (GOAL_HANDOVERS + listMoves(names).length) * options.failoverNs;
 }
 
@@ -130,10 +131,10 @@ export function planSettleNs(failoverNs: number): number {
 
 export function buildHandoverSchedule(
   random: Random,
-  kinds: readonly FaultKind[],
   { fromNs, toNs, backgroundNs = toNs }: Period,
   options: HandoverOptions,
 ): Omit<Schedule, 'skipped'> {
+  const { kinds } = options;
   const hasMessages = kinds.includes('messages');
   const leadNs = fromNs + Math.round(Math.min(LEAD_NS, (toNs - fromNs) / 10));
   const startNs = hasMessages ? fromNs + Math.round(OPENING_SHARE * (toNs - fromNs)) : leadNs;
@@ -165,41 +166,28 @@ export function buildHandoverSchedule(
   ];
   const delay = onLinks('link', 'delay', { delayMs: 8, jitterMs: 8 }, middleNs, backgroundNs);
   const companions = new Companions(kinds, options);
-  const sequences = selectSequences(kinds, options);
+  const sequences = selectSequences(options);
   const period = { fromNs: startNs, toNs };
   const { handovers, coverage } = drawHandovers(random, companions, sequences, period, options);
-  const hasTime = toNs - fromNs >= MIN_CHANGE_FAILOVERS * options.failoverNs;
-  const changes =
-    options.membership === 'single' && hasTime
-      ? drawSingleChanges(random.split('members'), options.replicas, options.fixedLeader)
-      : [];
-  // Episodes that no time limit can cut short remove a node too.
-  const hasRemoval = coverage !== undefined && hasEpisodes(options.episodes, 'removal');
-  const preceding = [
-    ...changes.filter(({ shape }) => shape !== 'leave' || !hasRemoval),
-    ...companions.listPreceding(),
-  ];
+  const preceding = companions.listPreceding();
   const faults = [
     ...(hasMessages ? messages : []),
     ...(options.delaysLinks ? [delay] : []),
-    ...preceding.map((fault) => ({ ...fault, id: 0, atNs: startNs, sequence: SEQUENCE })),
+    ...preceding.map((fault) => ({ ...fault, id: 0, atNs: startNs, sequence: HANDOVER_SEQUENCE })),
     ...handovers,
   ];
   return { faults, sequences, ...given({ coverage }) };
 }
 
 /** A system that must copy its data or restore its quorum after each handover gets only complete ones. */
-function selectSequences(kinds: readonly FaultKind[], options: HandoverOptions): MoveSequence[] {
+function selectSequences(options: HandoverOptions): MoveSequence[] {
   if (options.data === 'memory' || options.dynamicQuorum) return [];
-  const withholding = options.steersLoad ? undefined : 'the classic load cannot withhold updates';
-  const crash = findCrashObstacle(kinds, options);
-  return listSequences({ withholding, crash }, options.membership === 'moves');
+  const withholding = options.steersLoad ? undefined : 'this load cannot withhold its updates';
+  const crash = findCrashObstacle(options);
+  return listSequences({ withholding, crash }, options.changesMembers === true);
 }
 
-function findCrashObstacle(
-  kinds: readonly FaultKind[],
-  { data, seesWrites }: HandoverOptions,
-): string | undefined {
+function findCrashObstacle({ kinds, data, seesWrites }: HandoverOptions): string | undefined {
   if (data !== 'disk') return 'the target does not declare that its data is on disk';
   if (kinds.includes('power')) return undefined;
   if (!kinds.includes('kill')) return 'kill is not among the faults';
@@ -265,7 +253,7 @@ function drawHandovers(
     const timing = {
       id: 0,
       atNs: fromNs + i * stepNs,
-      sequence: SEQUENCE,
+      sequence: HANDOVER_SEQUENCE,
       ...(i >= required && { deadlineNs: coverage?.limitNs ?? endNs }),
     };
     const partition = {
@@ -297,11 +285,11 @@ function drawHandovers(
 function drawRequiredMoves(
   random: Random,
   sequences: readonly MoveSequence[],
-  { rounds, episodes }: HandoverOptions,
+  { rounds, hasEpisodes }: HandoverOptions,
 ): Move[] {
   const names = drawRound(random, sequences);
   if (rounds === undefined) return listMoves(startWithMemberChanges(names, sequences));
-  const count = episodes ? 1 : Math.floor((rounds * ROUND_MOVES) / listMoves(names).length);
+  const count = hasEpisodes ? 1 : Math.floor((rounds * ROUND_MOVES) / listMoves(names).length);
   for (let i = 1; i < count; i++) names.push(...drawRound(random, sequences));
   return listMoves(addMemberChanges(names, sequences));
 }
@@ -338,8 +326,8 @@ function describeMove(
 }
 
 /** The episodes replace the last handover, which in a ring of five nodes repeats the first. */
-function countPlainHandovers({ episodes }: HandoverOptions): number {
-  return GOAL_HANDOVERS - Number(hasEpisodes(episodes));
+function countPlainHandovers({ hasEpisodes = false }: HandoverOptions): number {
+  return GOAL_HANDOVERS - Number(hasEpisodes);
 }
 
 /** A load of few operations can serve only a part of the handovers. */
@@ -347,7 +335,7 @@ function planCoverage(
   goal: number,
   fromNs: number,
   minNs: number,
-  { failoverNs, dynamicQuorum, steersLoad, episodes, ops = Infinity }: HandoverOptions,
+  { failoverNs, dynamicQuorum, steersLoad, hasEpisodes, ops = Infinity }: HandoverOptions,
 ): CoverageGoal {
   const handovers = Math.min(goal, Math.ceil(ops / OPS_PER_HANDOVER));
   const allowedNs = handovers * (LIMIT_FAILOVERS * failoverNs + (dynamicQuorum ? RESTART_NS : 0));
@@ -357,7 +345,7 @@ function planCoverage(
     ...(steersLoad &&
       ops >= MIN_AWAITED_OPS &&
       ops < Infinity && { ops: Math.floor(ops * OPS_SHARE) }),
-    minNs: hasEpisodes(episodes) ? Math.round(SHARE_BEFORE_EPISODES * minNs) : minNs,
+    minNs: hasEpisodes ? Math.round(SHARE_BEFORE_EPISODES * minNs) : minNs,
     limitNs: Math.round(Math.max(MIN_LIMIT_NS, 2 * minNs, fromNs + allowedNs)),
     handoverNs: failoverNs,
   };

@@ -1,5 +1,5 @@
 /**
- * Draws the parts of a fitted schedule that depend on the types of messages, which only the simulator can tell apart.
+ * Draws the faults of messages that accompany episodes. Most depend on their types, which only the simulator can tell apart.
  *
  * A step of a protocol, such as a vote or a view change, lasts about a millisecond, so a fault that starts at a random
  * time almost never interrupts it. These faults wait for the step instead, or prolong it by losing its messages.
@@ -11,8 +11,9 @@ import type { Fault, MessageTrigger, MessageTypes } from '../fault.ts';
 import { getSelector } from '../kinds.ts';
 import { allowsShape, type FaultChoice } from '../nemesis.ts';
 import type { Selection } from '../selection.ts';
+import type { EpisodeOptions } from './episode-options.ts';
 
-export interface MessageScheduleOptions {
+interface MessageScheduleOptions {
   readonly durationNs: number;
   readonly failoverNs: number;
   readonly durable: boolean;
@@ -30,6 +31,43 @@ const REPEAT: Shape = { kind: 'messages', shape: 'repeat' };
 /** A node that is killed in a chain restarts at once, before the others suspect it. */
 const KILL_NS = 1e6;
 
+/** Returns sequences of faults: a chain with its kills, if the seed has one, and those that last for the whole run. */
+export function drawMessageFaults(
+  random: Random,
+  { choices, lengthNs }: { readonly choices: readonly FaultChoice[]; readonly lengthNs: number },
+  options: EpisodeOptions,
+): Record<'chains' | 'background', Fault[][]> {
+  const { variation, nodes, messageTypes, intervalNs } = options;
+  if (!variation.disturbsMessages) return { chains: [], background: [] };
+  if (messageTypes === undefined)
+    return { chains: [], background: [drawLoss(random, choices, nodes, lengthNs)] };
+  const simulated = { ...options, messageTypes, durationNs: lengthNs };
+  // A chain sets its own pace, so it cannot honour an interval that the user chose.
+  const hasChain = intervalNs === undefined && random.chance(2, 3);
+  return {
+    chains: hasChain ? drawChain(random, choices, nodes, simulated) : [],
+    background: [
+      ...drawSelectiveLosses(random, choices, nodes, simulated),
+      drawDuplicates(random, choices, nodes, simulated),
+    ],
+  };
+}
+
+/**
+ * Draws a loss of messages that lasts for the whole run. An update or an election then takes several retransmissions
+ * instead of one round trip, so the other faults often occur while only some nodes have seen it.
+ */
+function drawLoss(
+  random: Random,
+  choices: readonly FaultChoice[],
+  nodes: readonly NodeName[],
+  forNs: number,
+): Fault[] {
+  if (!allowsShape(choices, LOSE) || random.chance(1, 3)) return [];
+  const params = { percent: random.between(15, 35), seed: random.next() };
+  return [{ ...LOSE, ...linkSelection(allLinks(nodes)), id: 0, atNs: 0, forNs, params }];
+}
+
 /**
  * Draws a chain of partitions or pauses, each of which replaces the previous one when a message of one type is
  * delivered. The node that has just been elected, or has just learned a decision, is then cut off, and the one that
@@ -37,7 +75,7 @@ const KILL_NS = 1e6;
  *
  * Returns the faults as two sequences, or none if `choices` has no suitable shape.
  */
-export function drawChain(
+function drawChain(
   random: Random,
   choices: readonly FaultChoice[],
   nodes: readonly NodeName[],
@@ -106,7 +144,7 @@ function drawTrigger(random: Random, { requests, recovery }: MessageTypes): Mess
  * Draws losses that cover most of the run and spare heartbeats, so they can be heavy without causing a failover. Many
  * updates are then known to only some nodes whenever another fault starts. Returns one sequence per class of messages.
  */
-export function drawSelectiveLosses(
+function drawSelectiveLosses(
   random: Random,
   choices: readonly FaultChoice[],
   nodes: readonly NodeName[],
@@ -135,7 +173,7 @@ export function drawSelectiveLosses(
 }
 
 /** In some runs, draws duplicates that arrive up to a failover late, and so may outlive their sender's term or view. */
-export function drawDuplicates(
+function drawDuplicates(
   random: Random,
   choices: readonly FaultChoice[],
   nodes: readonly NodeName[],

@@ -1,21 +1,12 @@
-/** Draws a schedule: a generator and the user's nemeses produce the faults, and the same steps then finish them all. */
-import { given } from '../../base/given.ts';
-import type { NodeName, OpName } from '../../base/operation.ts';
+/** Draws a schedule: the phases and the user's nemeses produce the faults, and the same steps then finish them all. */
+import type { OpName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import { type Fault, type Nemesis, numberFaults, type Schedule, sortByStart } from '../fault.ts';
-import { placeholderNodes } from '../groups.ts';
-import type { SelectedFaults } from '../support.ts';
 import { makeAdaptive } from './adaptive-schedule.ts';
-import {
-  DEFAULT_SCHEDULE_NS,
-  type GeneratorName,
-  type GeneratorOptions,
-  GENERATORS,
-} from './generators.ts';
+import { DEFAULT_SCHEDULE_NS, drawPhases, type Phases } from './phases.ts';
 import { addUpgradeSteps, type UpgradeOptions } from './upgrade-schedule.ts';
 
-export interface ScheduleSpec extends GeneratorOptions, SelectedFaults {
-  readonly generator: GeneratorName;
+export interface ScheduleSpec extends Phases {
   readonly nemeses: readonly Nemesis[];
   readonly adaptive: boolean;
   /** The operation that every fault waits for. */
@@ -25,27 +16,16 @@ export interface ScheduleSpec extends GeneratorOptions, SelectedFaults {
   readonly maintenance: readonly string[];
 }
 
-/** `endpoints` are the nodes that clients connect to. */
-export function drawSchedule(
-  random: Random,
-  endpoints: readonly NodeName[],
-  spec: ScheduleSpec,
-): Schedule {
-  const { generator, services, upgrade } = spec;
-  const nodes = services === undefined ? endpoints : placeholderNodes(services);
-  const generated = GENERATORS[generator](random, endpoints, spec);
-  let { faults } = generated;
-  faults = addMaintenance(random.split('maintenance'), faults, spec.maintenance);
-  faults = [...damageOneMinority(faults), ...drawCustom(random.split('faults'), nodes, spec)];
-  if (spec.adaptive)
-    faults = makeAdaptive(
-      random.split('adaptive'),
-      faults,
-      spec.durable && spec.intervalNs === undefined,
-    );
-  faults = sortByStart(faults).map((fault) => withTrigger(fault, spec));
+export function drawSchedule(random: Random, spec: ScheduleSpec): Omit<Schedule, 'skipped'> {
+  const { system, upgrade } = spec;
+  const { first, later, ...rest } = drawPhases(random, spec);
+  let faults = addMaintenance(random.split('maintenance'), later, spec.maintenance);
+  faults = [...damageOneMinority(faults), ...drawCustom(random.split('faults'), spec)];
+  const shortensGaps = system.durable && system.intervalNs === undefined;
+  if (spec.adaptive) faults = makeAdaptive(random.split('adaptive'), faults, shortensGaps);
+  faults = sortByStart([...first, ...faults.map((fault) => withTrigger(fault, spec))]);
   if (upgrade !== undefined) faults = addUpgradeSteps(faults, upgrade);
-  return { ...generated, faults: numberFaults(faults) };
+  return { ...rest, faults: numberFaults(faults) };
 }
 
 /** File damage is permanent, so damage to different minorities would add up to a majority. */
@@ -61,16 +41,18 @@ function addMaintenance(
   names: readonly string[],
 ): Fault[] {
   return faults.map((fault) => {
-    const { atStep } = fault;
-    const isSuitable = names.length > 0 && !atStep?.inRecovery && atStep?.step === undefined;
+    const { atStep, accompanies } = fault;
+    const isSuitable =
+      names.length > 0 && !accompanies && !atStep?.inRecovery && atStep?.step === undefined;
     return isSuitable && random.chance(1, 2)
       ? { ...fault, maintenance: random.pick(names) }
       : fault;
   });
 }
 
-function drawCustom(random: Random, nodes: readonly NodeName[], spec: ScheduleSpec): Fault[] {
-  const { nemeses, services, durationNs = DEFAULT_SCHEDULE_NS, intervalNs } = spec;
+function drawCustom(random: Random, spec: ScheduleSpec): Fault[] {
+  const { nemeses, durationNs = DEFAULT_SCHEDULE_NS } = spec;
+  const { nodes, services, intervalNs } = spec.system;
   return nemeses.flatMap((nemesis) => {
     const source = random.split(`nemesis ${nemesis.name}`);
     return sortByStart(
@@ -80,7 +62,8 @@ function drawCustom(random: Random, nodes: readonly NodeName[], spec: ScheduleSp
 }
 
 function withTrigger(fault: Fault, { after, adaptive }: ScheduleSpec): Fault {
-  if (after === undefined || fault.atStep !== undefined) return fault;
-  // By default a fault waits only for its own length, which an adaptive schedule has no need to keep.
-  return { ...(adaptive && given({ waitNs: fault.recoveryNs })), ...fault, after };
+  if (after === undefined || fault.atStep !== undefined || fault.accompanies) return fault;
+  // A fault waits for its own length, which an adaptive schedule has no need to keep.
+  const waitNs = (adaptive && fault.recoveryNs) || fault.forNs;
+  return { ...fault, after, waitNs: Math.max(fault.waitNs ?? 0, waitNs) };
 }

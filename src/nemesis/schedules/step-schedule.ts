@@ -1,5 +1,5 @@
 /**
- * Builds the schedules of `--nemesis steps`: chains of up to three crashes of one node, each before one of its disk steps.
+ * Draws the disk steps of a run: chains of up to three crashes of one node, each before one of its disk steps.
  * The first interrupts the running node, and each later one its recovery from the previous crash.
  */
 import type { NodeName } from '../../base/operation.ts';
@@ -9,13 +9,7 @@ import { ANY_SYNC, type StepTrigger } from '../disk-steps.ts';
 import type { Fault, FaultKind } from '../fault.ts';
 import { listDataNodes } from '../groups.ts';
 import { allowsShape, type FaultChoice } from '../nemesis.ts';
-import type { CombinedOptions } from './combined-schedule.ts';
-import { WAIT_FAILOVERS } from './fitted-schedule.ts';
-
-export interface StepOptions extends Omit<CombinedOptions, 'durationNs'> {
-  /** By default, the schedule has a fixed number of chains, because their waits take an unknown time. */
-  readonly durationNs: number | undefined;
-}
+import { type EpisodeOptions, WAIT_FAILOVERS } from './episode-options.ts';
 
 interface Crash {
   readonly kind: FaultKind;
@@ -39,29 +33,24 @@ const UNSYNCED_RECOVERY: readonly Crash[] = [
   { kind: 'power', atStep: { step: ANY_SYNC, sameFile: true, stallMs: EXPOSURE_MS } },
 ];
 
-/** Returns the faults in time order. `choices` must be kills and power losses. */
+/**
+ * Returns the faults in time order. `choices` must be kills and power losses. Without a duration, the schedule has a
+ * fixed number of chains, because their waits take an unknown time.
+ */
 export function buildStepSchedule(
   random: Random,
   choices: readonly FaultChoice[],
-  members: readonly NodeName[],
-  options: StepOptions,
+  durationNs: number | undefined,
+  options: EpisodeOptions,
 ): Fault[] {
-  const { durationNs, intervalNs, failoverNs, services, durable } = options;
-  const candidates = services === undefined ? members : listDataNodes(services);
+  const { intervalNs, failoverNs, durable } = options;
   const gapNs = (intervalNs ?? GAP_NS) + (durable ? 0 : REJOIN_NS);
   const faults: Fault[] = [];
   let atNs = Math.min(OPENING_NS, (durationNs ?? Infinity) / 4);
   for (let chain = 0; durationNs ? atNs < durationNs : chain < DEFAULT_CHAINS; chain++) {
-    const node = random.pick(candidates);
-    const group = services?.groups.find((each) => each.includes(node)) ?? members;
-    const peers = group.filter((each) => each !== node && candidates.includes(each));
-    for (const [i, crash] of drawChain(random, choices).entries()) {
-      const fault = drawFault(random, crash, choices, [node, ...peers], options);
-      const trigger =
-        i === 0
-          ? { recoveryNs: WAIT_FAILOVERS * failoverNs }
-          : { atStep: { ...fault.atStep, inRecovery: true as const } };
-      faults.push({ ...fault, ...trigger, atNs, sequence: 1 });
+    for (const [i, fault] of drawStepChain(random, choices, options).entries()) {
+      const recovery = i === 0 && { recoveryNs: WAIT_FAILOVERS * failoverNs };
+      faults.push({ ...fault, ...recovery, atNs, sequence: 1 });
       atNs += fault.forNs;
     }
     atNs += gapNs;
@@ -69,12 +58,28 @@ export function buildStepSchedule(
   return faults;
 }
 
-function drawChain(random: Random, choices: readonly FaultChoice[]): Crash[] {
-  const drawCrashes = (length: number): Crash[] =>
+export function drawStepChain(
+  random: Random,
+  choices: readonly FaultChoice[],
+  options: EpisodeOptions,
+): Fault[] {
+  const { services, nodes } = options;
+  const candidates = services === undefined ? nodes : listDataNodes(services);
+  const node = random.pick(candidates);
+  const group = services?.groups.find((each) => each.includes(node)) ?? nodes;
+  const peers = group.filter((each) => each !== node && candidates.includes(each));
+  return drawCrashes(random, choices).map((crash, i) => {
+    const fault = drawFault(random, crash, choices, [node, ...peers], options);
+    return i === 0 ? fault : { ...fault, atStep: { ...fault.atStep, inRecovery: true } };
+  });
+}
+
+function drawCrashes(random: Random, choices: readonly FaultChoice[]): Crash[] {
+  const drawAny = (length: number): Crash[] =>
     Array.from({ length }, () => ({ kind: random.pick(choices).kind, atStep: {} }));
   return choices.length > 1 && random.chance(1, 2)
-    ? [...drawCrashes(random.below(2)), ...UNSYNCED_RECOVERY]
-    : drawCrashes(random.between(1, 3));
+    ? [...drawAny(random.below(2)), ...UNSYNCED_RECOVERY]
+    : drawAny(random.between(1, 3));
 }
 
 /** The first of `nodes` takes the step. */
@@ -83,7 +88,7 @@ function drawFault(
   { kind, atStep }: Crash,
   choices: readonly FaultChoice[],
   nodes: readonly NodeName[],
-  { failoverNs, durable }: StepOptions,
+  { failoverNs, durable }: EpisodeOptions,
 ): Fault {
   // Replicas hide the loss of one node's data unless they crash too.
   const affectsAll =

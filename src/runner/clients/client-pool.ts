@@ -9,7 +9,7 @@ import { TimerSet } from '../../base/timer-set.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Recorder } from '../../history/recorder.ts';
-import { EpisodeLoad } from './episode-load.ts';
+import { EpisodeLoad, type EpisodeSchedule } from './episode-load.ts';
 import { HandoverLoad } from './handover-load.ts';
 import type { KeyPool } from './key-pool.ts';
 import { LeaderSearch } from './leader-search.ts';
@@ -74,7 +74,10 @@ export interface ClientPoolOptions<S = unknown> {
   /** Whether the pacing `handovers` must spend nearly all operations during the faults. */
   readonly catchesUp?: boolean;
   /** If set, `endNs` is the end of the handovers, which episodes follow with this many of the operations. */
-  readonly episodes?: { readonly ops: number; readonly endNs: number } | undefined;
+  readonly episodes?: (EpisodeSchedule & { readonly ops: number }) | undefined;
+  readonly hasHandovers?: boolean;
+  /** Whether the pool chooses between the workload's reads and updates, and replaces keys around faults. */
+  readonly isSteered?: boolean | undefined;
   /** The names of the operations in the mix. */
   readonly mixed?: readonly OpName[];
   readonly random: Random;
@@ -87,6 +90,8 @@ export interface ClientPoolOptions<S = unknown> {
 }
 
 const MS = 1e6;
+/** Each further key needs a final read on every node. */
+const MAX_RENEWED_KEYS = 10;
 
 export class ClientPool<S = unknown> implements WorkerPool {
   readonly system: ClientPoolOptions['system'];
@@ -105,6 +110,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
   readonly #timers: TimerSet;
   readonly #races: Races<S> | undefined;
   readonly #surge: Surge;
+  readonly #renewals: Random;
   readonly #search: LeaderSearch | undefined;
   readonly #stalled: StalledCalls | undefined;
   #budget: OperationBudget | undefined;
@@ -114,6 +120,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
     this.system = options.system;
     this.#timers = new TimerSet(options.system);
     this.count = options.clients;
+    this.#renewals = options.random.split('renewals');
     this.#remaining = options.ops;
     if (options.leaderOnly === true) this.#search = new LeaderSearch(options.system);
     if (options.colliding === true) this.#stalled = new StalledCalls(options.slots);
@@ -183,6 +190,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
   /** Called when a fault has been injected into `nodes`, and when it has been healed. */
   onFault(fault: Fault, nodes: readonly NodeName[], phase: 'start' | 'stop'): void {
     if (phase === 'stop') this.#budget?.onFaultChange();
+    if (phase === 'stop') this.#renewKeys(fault);
     this.race();
     this.pacer.onFault?.(fault, nodes, phase);
   }
@@ -270,6 +278,14 @@ export class ClientPool<S = unknown> implements WorkerPool {
     this.#checkDone();
   }
 
+  /** A later update of its key would hide one that the fault has lost. The handovers have a load that does this itself. */
+  #renewKeys({ episode }: Fault): void {
+    const { isSteered, hasHandovers, keys, slots, operations } = this.#options;
+    if (!isSteered || operations !== undefined || (hasHandovers && !episode)) return;
+    for (let i = 0; i < Math.min(slots, MAX_RENEWED_KEYS); i++)
+      if (this.#renewals.chance(1, 2)) keys.renew(keys.pickSlot(this.#renewals));
+  }
+
   /** The other loads follow the faults by themselves. */
   #createBudget(): OperationBudget | undefined {
     const { colliding, operations, ops, faults, limitNs } = this.#options;
@@ -329,7 +345,9 @@ export class ClientPool<S = unknown> implements WorkerPool {
   }
 
   #createPacer(): Pacer {
-    const { operations, pacing, episodes, keys, mixed = [] } = this.#options;
+    const { operations, pacing, episodes, keys, mixed = [], hasHandovers } = this.#options;
+    const isSteered = pacing === 'handovers' || this.#options.isSteered === true;
+    const followsHandovers = pacing === 'handovers' || (isSteered && hasHandovers === true);
     const pool: PacerContext = {
       workers: this.workers,
       nowNs: () => this.system.nowNs() - this.#startNs,
@@ -339,16 +357,19 @@ export class ClientPool<S = unknown> implements WorkerPool {
     };
     // Operations that were recorded under the handover load keep their times only if their clients do not back off.
     if (operations !== undefined)
-      return { ...paceAsPlanned(pool, operations), skipsBackoff: pacing === 'handovers' };
+      return { ...paceAsPlanned(pool, operations), skipsBackoff: followsHandovers };
     if (pacing === 'max') return { start: () => runClosedLoop(this.workers) };
-    if (typeof pacing === 'object') return paceAtRate(pool, pacing.opsPerSecond);
-    const isSteered = pacing === 'handovers';
-    const handovers = isSteered ? this.#createHandoverLoad(pool) : this.#createBursts(pool);
-    if (episodes === undefined) return handovers;
+    const opsPerSecond = typeof pacing === 'object' ? pacing.opsPerSecond : undefined;
+    if (opsPerSecond !== undefined && !followsHandovers) return paceAtRate(pool, opsPerSecond);
+    const createFirst = (): Pacer =>
+      followsHandovers ? this.#createHandoverLoad(pool, opsPerSecond) : this.#createBursts(pool);
+    if (episodes === undefined) return createFirst();
     return new EpisodeLoad(pool, {
-      handovers,
+      ...episodes,
+      handovers: hasHandovers ? createFirst() : undefined,
       keys,
-      endNs: episodes.endNs,
+      opsPerSecond,
+      random: this.#options.random.split('peaks'),
       operations: isSteered ? mixed : undefined,
       generate: (worker, key) => this.#generate(worker, key),
     });
@@ -368,12 +389,16 @@ export class ClientPool<S = unknown> implements WorkerPool {
     return paceByProgress(pool, bursts, () => estimate().share * endNs);
   }
 
-  #createHandoverLoad({ workers, countRemaining }: PacerContext): Pacer {
+  #createHandoverLoad(
+    { workers, countRemaining }: PacerContext,
+    opsPerSecond: number | undefined,
+  ): Pacer {
     const { workload, random, endNs, timeoutMs = 0, ops, episodes } = this.#options;
     const reserved = episodes?.ops ?? 0;
     return new HandoverLoad({
       ...this.#options,
       ops: ops - reserved,
+      opsPerSecond,
       workers,
       classify: this.#options.classify ?? createClassifier(workload),
       search: this.#search,

@@ -1,19 +1,30 @@
 /**
  * The load of a run with episodes. It leaves the handovers to another pacer. During the episodes, it keeps a steady rate,
- * and every client sends its operations back to back from when a fault is due until it has been injected.
+ * and every client sends its operations back to back from when a fault is due until it has been injected. In a run
+ * without handovers, these peaks contend for a few keys and continue during the fault.
  */
 import type { NodeName, Op, OpName, Outcome } from '../../base/operation.ts';
+import type { Random } from '../../base/random.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import type { KeyPool } from './key-pool.ts';
 import type { FaultPhase, Pacer, PacerContext } from './pacers.ts';
 import type { Worker } from './worker.ts';
 
-export interface EpisodeLoadOptions {
-  readonly handovers: Pacer;
-  readonly keys: KeyPool;
-  /** The planned end of the last episode. */
+export interface EpisodeSchedule {
+  /** The planned end of the last episode, and whether the run ends then however many have occurred. */
   readonly endNs: number;
+  readonly hasDeadline: boolean;
+  /** The number of sequences, whose faults overlap. */
+  readonly sequences: number;
+}
+
+export interface EpisodeLoadOptions extends EpisodeSchedule {
+  readonly handovers: Pacer | undefined;
+  readonly keys: KeyPool;
+  readonly random: Random;
+  /** If set, the load keeps this rate, and has no peaks. */
+  readonly opsPerSecond: number | undefined;
   /** The operations of the workload, if the load may choose among them. */
   readonly operations: readonly OpName[] | undefined;
   /** Returns the operation that the workload chooses. */
@@ -27,6 +38,7 @@ const STEADY_SHARE = 0.4;
 /** The result of such an update shows that an earlier one took effect twice, whatever has happened in between. */
 const CUMULATIVE: readonly OpName[] = ['add', 'append'];
 const MAX_DRAWS = 30;
+const MAX_HOT_KEYS = 3;
 
 export class EpisodeLoad implements Pacer {
   readonly #pool: PacerContext;
@@ -34,6 +46,7 @@ export class EpisodeLoad implements Pacer {
   readonly #favoursKeys: boolean;
   /** The keys that are known to get cumulative updates, by slot. */
   readonly #cumulativeKeys = new Map<number, number>();
+  #hotSlots: readonly number[] = [];
   #hasBegun = false;
   #isFinishing = false;
   #leftNs = 0;
@@ -49,46 +62,54 @@ export class EpisodeLoad implements Pacer {
   }
 
   get skipsBackoff(): boolean {
-    return !this.#hasBegun && this.#options.handovers.skipsBackoff === true;
+    return !this.#hasBegun && this.#options.handovers?.skipsBackoff === true;
   }
 
   start(): void {
-    this.#options.handovers.start();
+    const { handovers, endNs } = this.#options;
+    if (handovers !== undefined) return handovers.start();
+    this.#leftNs = endNs;
+    this.#begin();
   }
 
   stop(): void {
-    this.#options.handovers.stop?.();
+    this.#options.handovers?.stop?.();
   }
 
   onFault(fault: Fault, nodes: readonly NodeName[], phase: FaultPhase): void {
-    if (fault.episode === undefined) return this.#options.handovers.onFault?.(fault, nodes, phase);
-    this.#leftNs = Math.max(fault.forNs, this.#options.endNs - fault.atNs);
+    const { handovers, endNs, hasDeadline } = this.#options;
+    if (fault.episode === undefined) return handovers?.onFault?.(fault, nodes, phase);
+    const reachedNs = hasDeadline && handovers === undefined ? this.#pool.nowNs() : fault.atNs;
+    this.#leftNs = Math.max(fault.forNs, endNs - reachedNs);
     if (!this.#hasBegun) this.#begin();
-    if (phase === 'due') this.#raise(fault);
+    if (phase === 'due') this.#raise(fault, handovers === undefined ? 0.5 : 1);
+    else if (phase === 'start' && handovers === undefined) this.#raise(fault, 1);
     else if (phase === 'start') this.#busyUntil = Infinity;
   }
 
   onFaultsDone(): void {
     if (!this.#hasBegun) this.#begin();
-    this.#isFinishing = true;
+    this.#isFinishing = this.#options.opsPerSecond === undefined;
   }
 
   onOutcome(worker: Worker, invocation: HistoryEvent, outcome: Outcome): void {
-    if (!this.#hasBegun) this.#options.handovers.onOutcome?.(worker, invocation, outcome);
+    if (!this.#hasBegun) this.#options.handovers?.onOutcome?.(worker, invocation, outcome);
     else worker.due = Number(this.#isBusy);
   }
 
   /** Two slots in three hold only keys with cumulative updates. */
   pickSlot(worker: Worker): number | undefined {
-    if (!this.#hasBegun) return this.#options.handovers.pickSlot?.(worker);
+    if (!this.#hasBegun) return this.#options.handovers?.pickSlot?.(worker);
+    if (this.#isRaised && this.#hotSlots.length > 0) return worker.random.pick(this.#hotSlots);
     const slot = this.#options.keys.pickSlot(worker.random);
     if (this.#favoursKeys && slot % 3 > 0) this.#findCumulativeKey(worker, slot);
     return slot;
   }
 
-  /** A fault can lose or repeat only the updates that it finds in flight. */
+  /** A fault can lose or repeat only the updates that it finds in flight. A peak that outlasts its start also needs reads. */
   redraws({ f }: Op): boolean {
-    return f === 'read' && this.#isRaised && this.#options.operations !== undefined;
+    const isShort = this.#isRaised && this.#hotSlots.length === 0;
+    return f === 'read' && isShort && this.#options.operations !== undefined;
   }
 
   get #isRaised(): boolean {
@@ -101,14 +122,20 @@ export class EpisodeLoad implements Pacer {
 
   #begin(): void {
     this.#hasBegun = true;
-    this.#options.handovers.stop?.();
+    this.#options.handovers?.stop?.();
     for (const worker of this.#pool.workers) worker.due = 0;
     this.#tick();
   }
 
   /** A slow injection must not use up the operations of the later faults. */
-  #raise({ forNs }: Fault): void {
-    const share = ((1 - STEADY_SHARE) * forNs) / this.#leftNs;
+  #raise({ forNs }: Fault, part: number): void {
+    const { handovers, sequences, opsPerSecond, keys, random } = this.#options;
+    if (opsPerSecond !== undefined) return;
+    const share = (part * (1 - STEADY_SHARE) * forNs) / (sequences * this.#leftNs);
+    if (handovers === undefined && !this.#isRaised) {
+      const length = random.between(1, MAX_HOT_KEYS);
+      this.#hotSlots = Array.from({ length }, () => keys.pickSlot(random));
+    }
     this.#busyUntil = (1 - share) * this.#pool.countRemaining();
     this.#dispatch();
   }
@@ -116,7 +143,8 @@ export class EpisodeLoad implements Pacer {
   #tick(): void {
     const pool = this.#pool;
     const affordable = (STEADY_SHARE * pool.countRemaining()) / Math.max(1, this.#leftNs);
-    const earned = Math.min(MAX_OPS_PER_SECOND / 1e9, affordable) * TICK_NS;
+    const { opsPerSecond = Math.min(MAX_OPS_PER_SECOND, affordable * 1e9) } = this.#options;
+    const earned = (opsPerSecond / 1e9) * TICK_NS;
     this.#tickets = Math.min(this.#tickets, 1) + earned;
     this.#dispatch();
     if (pool.countRemaining() > 0) pool.at(pool.nowNs() + TICK_NS, () => this.#tick());

@@ -28,6 +28,8 @@ export interface HandoverLoadOptions {
   /** It is set if only the leader serves. */
   readonly search: LeaderSearch | undefined;
   readonly ops: number;
+  /** If set, the load has this mean rate instead of spreading its operations. */
+  readonly opsPerSecond?: number | undefined;
   /** The time over which the operations are spread. */
   readonly lengthNs: number;
   /** If set, the load follows this estimate instead of that time. */
@@ -65,6 +67,9 @@ const RESERVE_SHARE = 0.05;
 const SAVED_SHARE = 0.3;
 /** The operations are spent earlier than evenly, because outages leave few chances to spend them. */
 const PACE_EXPONENT = 0.45;
+/** With a rate, the shares are those of this many seconds, and an outage is made up for only up to a part of them. */
+const RATE_WINDOW_S = 10;
+const MAX_RATE_CREDIT = 0.3;
 const MAX_HOT_KEYS = 3;
 /** An outage gets few updates, because a new leader may append all of them to its log. */
 const PROBES_PER_TIMEOUT = 3;
@@ -76,6 +81,8 @@ export class HandoverLoad implements Pacer {
   readonly #options: HandoverLoadOptions;
   readonly #nodes: readonly NodeClients[];
   #startNs = 0;
+  /** The operations of the rate that an outage has cost for good. */
+  #forfeited = 0;
   /** The keys with acknowledged updates, the newest last. */
   #written: number[] = [];
   /** The clients that have invoked their operation since the last handover, and whether it is an awaited read. */
@@ -192,7 +199,9 @@ export class HandoverLoad implements Pacer {
 
   /** The delay before a retry. With an estimate, the retries of all nodes leave half of the remaining operations for bursts. */
   get #retryNs(): number {
-    const { system, ops, lengthNs, estimate, countRemaining } = this.#options;
+    const { system, ops, lengthNs, estimate, countRemaining, opsPerSecond } = this.#options;
+    if (opsPerSecond !== undefined)
+      return Math.max(MIN_RETRY_NS, (system.nodes.length * 1e9) / opsPerSecond);
     const [spanNs, budget] = estimate ? [estimate().leftNs, countRemaining() / 2] : [lengthNs, ops];
     return Math.max(MIN_RETRY_NS, (system.nodes.length * spanNs) / Math.max(1, budget));
   }
@@ -229,7 +238,14 @@ export class HandoverLoad implements Pacer {
 
   /** Returns the share of the run's operations by which the load is behind its pace. */
   #measureCredit(): number {
-    const { system, ops, lengthNs, estimate, countRemaining } = this.#options;
+    const { system, ops, lengthNs, estimate, countRemaining, opsPerSecond } = this.#options;
+    if (opsPerSecond !== undefined) {
+      const window = RATE_WINDOW_S * opsPerSecond;
+      const earned = ((system.nowNs() - this.#startNs) / 1e9) * opsPerSecond;
+      const unspent = earned - (ops - countRemaining());
+      this.#forfeited = Math.max(this.#forfeited, unspent - MAX_RATE_CREDIT * window);
+      return (unspent - this.#forfeited) / window;
+    }
     if (this.#isFinishing) return 1;
     const share = estimate?.().share ?? Math.min(1, (system.nowNs() - this.#startNs) / lengthNs);
     const due = share ** PACE_EXPONENT;
@@ -253,7 +269,8 @@ export class HandoverLoad implements Pacer {
   }
 
   #isBehind(credit: number): boolean {
-    const { catchesUp = false, ops, countRemaining } = this.#options;
+    const { catchesUp = false, ops, countRemaining, opsPerSecond } = this.#options;
+    if (opsPerSecond !== undefined) return credit > MAX_RATE_CREDIT / 2;
     return catchesUp && credit > Math.max(2 * BURST_SHARE, (SAVED_SHARE * countRemaining()) / ops);
   }
 

@@ -15,7 +15,6 @@ import { planClientCount, planClients, planPacing } from './plan-clients.ts';
 import { planFlags, planNodes, planOptions } from './plan-cluster.ts';
 import { isLeaderOnly, type PlanContext } from './plan-context.ts';
 import { planFaults, planOutlast } from './plan-faults.ts';
-import { planHandovers } from './plan-handovers.ts';
 import { applyKnobs, formatKnob, isTemporary, planKnobs } from './plan-knobs.ts';
 import { planMinOps, planOps, planTimeLimit } from './plan-limits.ts';
 import { planBackgroundMaintenance } from './plan-nemesis.ts';
@@ -61,11 +60,11 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
   const nemesis = planFaults(request, planning);
   const { faults } = nemesis;
   const pacing = planPacing(request, context, nemesis);
-  const count = planClientCount(request, context, nodes.length, pacing);
+  const count = planClientCount(request, context, nodes.length, faults.length > 0);
   checkNeeds(workload, context);
   const requestedMix = planMix(request.mix, workload, context);
   const { mix, ...storeWide } = planStoreWide(requestedMix, request, context);
-  const maintenance = planBackgroundMaintenance(request, context);
+  const maintenance = planBackgroundMaintenance(request, context, faults);
   const expectations = planExpectations(request, context);
   const plan: Plan = {
     format: 'hermes-plan/1',
@@ -97,7 +96,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     },
     timing: { scale },
     workload: planWorkload(request, context, mix),
-    clients: planClients(request, context, { count, pacing }, scale),
+    clients: planClients(request, context, { count, pacing }, faults, scale),
     ops: planOps(request, context, nemesis, pacing, rawRequest.timeLimitS),
     ...planMinOps(request, context, nemesis, pacing),
     timeLimitMs: planTimeLimit(request, context, nemesis),
@@ -107,7 +106,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     nemesis: nemesis.words,
     faults,
     ...given({ sequences: nemesis.sequences, coverage: nemesis.coverage }),
-    ...given({ omittedActions: nemesis.omittedActions }),
+    ...given({ omittedActions: nemesis.omittedActions, omittedPhases: nemesis.omittedPhases }),
     ...(maintenance.length > 0 && { maintenance }),
     ...(nemesis.owed.length > 0 && { owedFaults: nemesis.owed }),
     ...(request.adaptive === true && faults.length > 0 && { adaptive: true }),
@@ -122,7 +121,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     (inner, each) => each.amendPlan?.(inner, request, context) ?? inner,
     plan,
   );
-  return Object.freeze(addFinalTour(amended, planHandovers(request, planning), context));
+  return Object.freeze(addFinalTour(amended, nemesis.handovers, context));
 }
 
 function planMaxOutage({ maxOutageS }: PlanRequest): Pick<Plan, 'maxOutageMs'> {

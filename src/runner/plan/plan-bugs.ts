@@ -1,6 +1,5 @@
 /** Plans the bugs of `--bug`, and the settings that they need in order to appear. */
 import { UserError } from '../../base/user-error.ts';
-import { NAMED_GENERATORS } from '../../nemesis/schedules/generators.ts';
 import type { InjectableBug, Subject } from './subject.ts';
 import { formatFlags, type PlanRequest } from './plan-request.ts';
 
@@ -19,10 +18,8 @@ export function planBugs(names: readonly string[], subject: Subject): readonly I
 export function warnOfBugFlags(request: PlanRequest, subject: Subject): string[] {
   const bugs = planBugs(request.bugs ?? [], subject);
   const needs = bugs.flatMap(({ run }) => run ?? []);
-  const faults = needs.flatMap(({ nemesis }) => nemesis ?? []);
   const settings = {
     ...withBugDefaults(request, bugs),
-    nemesis: faults.length > 0 ? faults : undefined,
     workload: needs.find(({ workload }) => workload !== undefined)?.workload,
   };
   const added = Object.entries(settings).filter(
@@ -41,13 +38,11 @@ export function withBugDefaults(request: PlanRequest, bugs: readonly InjectableB
   const mix = needs.find(
     (run) => run.mix !== undefined && run.workload === needs[0]?.workload,
   )?.mix;
-  // Kinds of faults only narrow the default schedule (`default-faults.ts`), but a generator replaces it.
-  const generator = needs.find(({ nemesis }) =>
-    NAMED_GENERATORS.some((name) => name === nemesis),
-  )?.nemesis;
+  const faults = needs.flatMap(({ nemesis }) => nemesis ?? []);
+  const named = faults.length > 1 ? faults.filter((text) => text !== 'none') : faults;
   return {
     ...request,
-    nemesis: request.nemesis ?? (generator === undefined ? undefined : [generator]),
+    nemesis: request.nemesis ?? (faults.length > 0 ? named : undefined),
     nodes: request.nodes ?? first('nodes'),
     keys: request.keys ?? first('keys'),
     opsPerKey: request.opsPerKey ?? first('opsPerKey'),

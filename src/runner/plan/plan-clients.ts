@@ -1,6 +1,6 @@
 /** Plans the clients: their number, their timeout and their rate. */
 import { UserError } from '../../base/user-error.ts';
-import { hasHandovers, hasStepTriggers } from '../../nemesis/fault.ts';
+import { hasHandovers, isStepSchedule } from '../../nemesis/fault.ts';
 import type { Pacing } from '../clients/pacing.ts';
 import { isUrl } from '../../cluster/target/address.ts';
 import type { Plan } from './plan.ts';
@@ -12,8 +12,8 @@ import { requireInteger } from './plan-numbers.ts';
 import type { PlanRequest } from './plan-request.ts';
 
 const DEFAULT_CLIENTS = 5;
-/** Outages block most clients, so each node needs several readers and writers during handovers. */
-const HANDOVER_CLIENTS = '6n';
+/** Outages block most clients, so each node needs several readers and writers during faults. */
+const CLIENTS_WITH_FAULTS = '6n';
 /** If no follower forwards updates, a deposed leader gets only those of its own clients, and needs more for a long log. */
 const LEADER_ONLY_CLIENTS = '16n';
 /** A lost message blocks its key until it is retransmitted, so further keys give further chances in the same time. */
@@ -27,24 +27,32 @@ export function planClients(
   request: PlanRequest,
   context: PlanContext,
   { count, pacing }: Pick<Plan['clients'], 'count' | 'pacing'>,
+  faults: Plan['faults'],
   scale: number,
 ): Plan['clients'] {
   const timeoutMs = Math.round(planClientTimeout(request, context) * scale);
-  const bursts = pacing === 'handovers' && { burstKeys: BURST_KEYS };
-  return { count, timeoutMs, pacing, ...bursts, ...(request.races && { races: true }) };
+  const isSteered = faults.length > 0 && canSteerLoad(request, context);
+  return {
+    count,
+    timeoutMs,
+    pacing,
+    ...(isSteered && { isSteered }),
+    ...(isSteered && hasHandovers(faults) && { burstKeys: BURST_KEYS }),
+    ...(request.races && { races: true }),
+  };
 }
 
 export function planClientCount(
   request: PlanRequest,
   context: PlanContext,
   nodes: number,
-  pacing?: Pacing,
+  hasFaults = false,
 ): number {
   const { workload, subject } = context;
   const defaults = { ...subject.target.defaults, ...workload.defaults };
   const leaderOnly = isLeaderOnly(request, context);
-  const duringHandovers = leaderOnly ? LEADER_ONLY_CLIENTS : HANDOVER_CLIENTS;
-  const usual = pacing === 'handovers' ? duringHandovers : DEFAULT_CLIENTS;
+  const withFaults = leaderOnly ? LEADER_ONLY_CLIENTS : CLIENTS_WITH_FAULTS;
+  const usual = hasFaults && canSteerLoad({}, context) ? withFaults : DEFAULT_CLIENTS;
   const text = request.concurrency ?? String(defaults.concurrency ?? usual);
   const [, number, perNode] = /^(\d+)(n?)$/.exec(text) ?? [];
   if (number === undefined)
@@ -64,14 +72,14 @@ export function planPacing(
 ): Pacing {
   const { rate } = request;
   const { extensions, upgrade } = context;
-  if (hasHandovers(faults) && canSteerLoad(request, context)) return 'handovers';
   if (rate !== undefined) return parseRate(rate);
+  if (hasHandovers(faults) && canSteerLoad(request, context)) return 'handovers';
   const hasFaults = faults.length > 0;
   const opsPerSecond = extensions.find((each) => each.opsPerSecond)?.opsPerSecond?.(hasFaults);
   if (opsPerSecond !== undefined) return { opsPerSecond };
   // Bursts of operations are timed to coincide with faults. When each fault waits for the previous one to be healed,
   // those times are not known in advance, so the rate is steady.
-  if (upgrade !== undefined || untilHealed || hasStepTriggers(faults))
+  if (upgrade !== undefined || untilHealed || isStepSchedule(faults))
     return { opsPerSecond: OPS_PER_SECOND };
   return hasFaults ? 'bursts' : 'max';
 }

@@ -4,6 +4,7 @@ import type { Random } from '../../base/random.ts';
 import type { Build, Upgrade } from '../../cluster/runtime.ts';
 import type { Workload } from '../clients/workload.ts';
 import type { Nemesis, Schedule } from '../../nemesis/fault.ts';
+import type { HandoverOptions } from '../../nemesis/schedules/handover-schedule.ts';
 import type { Regions } from '../../cluster/regions/regions.ts';
 import type { Capabilities } from '../../cluster/system.ts';
 import type { PlanRequest } from './plan-request.ts';
@@ -70,8 +71,8 @@ export interface PlanHooks {
   withDefaults?(request: PlanRequest): PlanRequest;
   /** Limits the default faults to these kinds. */
   readonly defaultKinds?: readonly string[];
-  /** Whether the run keeps the classic schedule and its load, instead of handing the majority over. */
-  readonly isClassic?: boolean;
+  /** If set, the run keeps its own load and settings, and its faults keep their planned times. It names the kind of run. */
+  readonly timedAs?: string;
   /** Replaces the schedule of faults, which `planNemesis` draws otherwise. */
   planFaults?(request: PlanRequest, planning: FaultPlanning): DrawnFaults;
   /** Returns the default rate of the operations. */
@@ -103,6 +104,7 @@ export interface DrawnFaults {
   readonly schedule: Schedule;
   /** The faults that the request calls for, whether or not the schedule has room for them. */
   readonly owed: readonly OwedFault[];
+  readonly handovers?: HandoverOptions | undefined;
 }
 
 /** Returns the target in the requested mode, on which its declarations may depend. */
@@ -143,4 +145,22 @@ export function isLeaderOnly({ mode }: Pick<PlanRequest, 'mode'>, context: PlanC
 
 export function hasDynamicQuorum(mode: string | undefined, context: PlanContext): boolean {
   return context.dynamicQuorum === true || findModeTarget(mode, context).dynamicQuorum === true;
+}
+
+/** Returns whether the data, the quorum or the leader depends on particular members, so that the system is fragile. */
+export function dependsOnMembers(mode: string | undefined, context: PlanContext): boolean {
+  const { fixedLeader = false } = findModeTarget(mode, context);
+  const isInMemory = findDataLocation(mode, context) === 'memory';
+  return isInMemory || fixedLeader || hasDynamicQuorum(mode, context);
+}
+
+/** Names the kind of run, if it orders its faults itself or has a load that cannot follow them. */
+export function nameTimedRun({ extensions, upgrade, services }: PlanContext): string | undefined {
+  if (upgrade !== undefined) return 'a rolling upgrade';
+  if (services?.kubernetes !== undefined) return 'a run on Kubernetes';
+  return extensions.find((each) => each.timedAs)?.timedAs;
+}
+
+export function keepsPlannedTimes(context: PlanContext): boolean {
+  return nameTimedRun(context) !== undefined;
 }

@@ -1,24 +1,40 @@
-/** Decides which actions the declarations of a target permit in the episodes of a plain run, and how many operations they get. */
-import { isSimulated, ownsNodes } from '../../base/deployment-facts.ts';
-import { fromKeys } from '../../base/from-keys.ts';
+/** Decides which faults the declarations of a target permit in its episodes, and how many operations they get. */
+import { isSimulated, isThirdParty, ownsNodes } from '../../base/deployment-facts.ts';
 import { given } from '../../base/given.ts';
-import { findEpisodesNs, scheduleEndNs } from '../../nemesis/fault.ts';
+import type { NodeName, OpName } from '../../base/operation.ts';
+import { findEpisodesNs, hasHandovers, scheduleEndNs } from '../../nemesis/fault.ts';
+import { allowsShape, type FaultChoice, parseNemesis } from '../../nemesis/nemesis.ts';
+import { drawsAllKinds, selectVariation } from '../../nemesis/presets.ts';
+import { ASSUMED_FAILOVER_MS } from '../../nemesis/schedules/assumed-failover.ts';
+import type { EpisodeOptions } from '../../nemesis/schedules/episode-options.ts';
+import { RESTART } from '../../nemesis/schedules/episode-schedule.ts';
+import { type HandoverOptions, planSettleNs } from '../../nemesis/schedules/handover-schedule.ts';
+import type { Phases } from '../../nemesis/schedules/phases.ts';
+import { isReadName } from '../clients/updates.ts';
+import type { FaultSet } from './fault-set.ts';
+import type { NemesisWords } from './nemesis-words.ts';
 import {
-  ACTION_NAMES,
-  type EpisodeOptions,
-  RESTART,
-} from '../../nemesis/schedules/episode-schedule.ts';
-import type { HandoverOptions } from '../../nemesis/schedules/handover-schedule.ts';
-import {
+  declaresDurability,
+  dependsOnMembers,
   type FaultPlanning,
   findDataLocation,
+  findModeTarget,
   hasDynamicQuorum,
+  keepsPlannedTimes,
   type PlanContext,
 } from './plan-context.ts';
+import { planFailover, planTimeUnit } from './plan-failover.ts';
+import { explainNoMemberChanges, findReplicas } from './plan-handovers.ts';
+import { requirePositive } from './plan-numbers.ts';
 import { planInitialCheck } from './plan-phases.ts';
 import type { PlanRequest } from './plan-request.ts';
-import { planMix } from './plan-workload.ts';
+import { planMix, usedOperations, usesTransactions } from './plan-workload.ts';
 import type { Plan } from './plan.ts';
+
+export interface PlannedEpisodes extends Pick<Phases, 'system' | 'episodes'> {
+  readonly obstacle: string | undefined;
+  readonly omittedActions: Readonly<Record<string, string>>;
+}
 
 /** The handovers need all the operations of a smaller load. */
 const MIN_OPS = 2000;
@@ -26,47 +42,145 @@ const MIN_OPS = 2000;
 const MAX_EPISODE_OPS = 6000;
 /** The updates whose effect a read can confirm. */
 const READABLE_UPDATES: readonly string[] = ['write', 'cas', 'getset', 'add', 'append'];
+/** A system whose data or quorum depends on its members tolerates these kinds only on one node at a time. */
+const QUORUM_KINDS: readonly string[] = ['partition', 'pause', 'kill', 'member'];
+const ONE_NODE_SHAPES: readonly string[] = ['one', 'leave', 'join'];
 
 export function planEpisodes(
   request: PlanRequest,
   planning: FaultPlanning,
-  { data, membership, crashAll }: HandoverOptions,
-  isFragile: boolean,
-): EpisodeOptions {
+  { preset }: NemesisWords,
+  faults: FaultSet,
+  nodes: readonly NodeName[],
+  handovers: HandoverOptions | undefined,
+): PlannedEpisodes {
   const { context } = planning;
-  const lack = (kind: 'kill' | 'pause'): string | undefined =>
-    context.capabilities[kind] === true ? undefined : `${kind} is not supported here`;
-  const obstacles = {
-    kill: lack('kill') ?? (data === undefined ? explainNoKills(request, context) : undefined),
-    pause: lack('pause'),
-    'isolation with a pause': lack('pause'),
-    removal: membership === undefined ? explainNoRemovals(request, context) : undefined,
-    [RESTART]:
-      crashAll === undefined
-        ? 'not all nodes may crash at once'
-        : explainKeptKnobs(request, planning),
-    ...((request.ops ?? MIN_OPS) < MIN_OPS &&
-      fromKeys(ACTION_NAMES, () => `they need --ops ${MIN_OPS}`)),
+  const { services, subject, capabilities } = context;
+  const { mode, nemesisAfter, nemesisIntervalS: intervalS } = request;
+  const replicas = findReplicas(planning.nodes, services);
+  const hasOtherGroups = services?.aimed.some((node) => !replicas.includes(node)) === true;
+  const isFragile = handovers ? dependsOnMembers(mode, context) : hasDynamicQuorum(mode, context);
+  const omittedActions = listOmittedActions(request, planning, faults, handovers, hasOtherGroups);
+  const hasMembers = faults.usable.some(({ kind }) => kind === 'member');
+  const addsMembers = handovers && faults.hasDefaults && !hasMembers && !omittedActions['member'];
+  const choices = [...faults.usable, ...(addsMembers ? parseNemesis(['member']) : [])]
+    .filter(({ kind, shapesNamed }) => shapesNamed || omittedActions[kind] === undefined)
+    .flatMap((choice) =>
+      isFragile && !drawsAllKinds(preset) ? restrict(choice, handovers) : choice,
+    );
+  const reserved = faults.usable
+    .filter(({ kind }) => hasOtherGroups || !handovers?.kinds.includes(kind))
+    .map(({ kind }) => kind);
+  const isTooSmall = handovers && reserved.length === 0 && (request.ops ?? MIN_OPS) < MIN_OPS;
+  const external = isThirdParty(subject.target);
+  const real = !isSimulated(context);
+  const durable = declaresDurability(mode, context);
+  const isTimed = keepsPlannedTimes(context);
+  const failoverNs = planTimeUnit(request, context) * 1e6;
+  const outlastMs =
+    planFailover(request, context) ?? (external ? ASSUMED_FAILOVER_MS.thirdParty : 0);
+  const mayLoseData = !durable && (!services || findDataLocation(mode, context) === 'memory');
+  const isSwarm = faults.usable.some(({ swarm }) => swarm);
+  const followsHandovers = handovers !== undefined;
+  const variation = selectVariation(preset, {
+    external,
+    real,
+    isSwarm,
+    followsHandovers,
+    isFragile,
+  });
+  const system: EpisodeOptions = {
+    variation,
+    nodes,
+    services,
+    endpoints: planning.nodes,
+    leaders: subject.target.leader === undefined ? [] : replicas,
+    hasLeader: services === undefined && typeof capabilities['kill:leader'] !== 'string',
+    fixedLeader: findModeTarget(mode, context).fixedLeader === true,
+    failoverNs,
+    // One of the handovers is long enough.
+    outlastNs: followsHandovers || drawsAllKinds(preset) ? 0 : outlastMs * 1e6,
+    intervalNs:
+      intervalS === undefined ? undefined : requirePositive('--nemesis-interval', intervalS) * 1e9,
+    durable,
+    external,
+    // After handovers, each fault waits until every node serves again.
+    needsRejoinTime: mayLoseData && (external || isTimed) && handovers?.data !== 'memory',
+    settleNs: isFragile ? planSettleNs(failoverNs) : undefined,
+    isSerial: intervalS !== undefined || nemesisAfter !== undefined,
+    isTimed,
+    restarts: omittedActions[RESTART] === undefined && !drawsAllKinds(preset),
+    triggers: listTriggers(request, context),
+    // With --nemesis-after, every fault waits for that operation instead of a message.
+    messageTypes:
+      variation.disturbsMessages && !real && nemesisAfter === undefined
+        ? subject.simulator?.classifyMessages()
+        : undefined,
   };
-  const knowsLeader = context.subject.target.leader !== undefined;
-  return { obstacles: given(obstacles) as Record<string, string>, knowsLeader, isFragile };
+  if (isTooSmall) return { system, omittedActions, obstacle: `they need --ops ${MIN_OPS}` };
+  if (preset === 'steps') return { system, omittedActions, obstacle: 'not with --nemesis steps' };
+  const isBrief = isFragile && !hasOtherGroups;
+  const episodes = { choices, needsAll: !drawsAllKinds(preset), reserved, isBrief };
+  return { system, episodes, omittedActions, obstacle: undefined };
+}
+
+/** A fragile system is slow to settle, so it does not repeat the faults of links that have accompanied its handovers. */
+function restrict(choice: FaultChoice, handovers: HandoverOptions | undefined): FaultChoice[] {
+  const { kind, shapes, shapesNamed } = choice;
+  if (!QUORUM_KINDS.includes(kind)) return handovers?.kinds.includes(kind) ? [] : [choice];
+  const single = shapes.filter((shape) => ONE_NODE_SHAPES.includes(shape));
+  return [shapesNamed || single.length === 0 ? choice : { ...choice, shapes: single }];
+}
+
+function listOmittedActions(
+  request: PlanRequest,
+  planning: FaultPlanning,
+  { usable, hasDefaults }: FaultSet,
+  handovers: HandoverOptions | undefined,
+  hasOtherGroups: boolean,
+): Record<string, string> {
+  const { context } = planning;
+  const kills = handovers?.kinds.includes('kill') === true && !hasOtherGroups;
+  const wantsMembers = handovers && hasDefaults && !usable.some(({ kind }) => kind === 'member');
+  const mayCrashAll = ownsNodes(context) && allowsShape(usable, { kind: 'kill', shape: 'all' });
+  return given({
+    kill: kills && handovers.data === undefined ? explainNoKills(request, context) : undefined,
+    member: wantsMembers ? explainNoMemberChanges(request, context) : undefined,
+    [RESTART]:
+      mayCrashAll && !hasDynamicQuorum(request.mode, context)
+        ? explainKeptKnobs(request, planning)
+        : 'not all nodes may crash at once',
+  }) as Record<string, string>;
 }
 
 /** Returns the operations that the handovers leave to the episodes. */
 export function countEpisodeOps({ ops, faults }: Pick<Plan, 'ops' | 'faults'>): number {
   const fromNs = findEpisodesNs(faults);
   if (fromNs === undefined) return 0;
+  if (!hasHandovers(faults)) return ops;
   const fillsTime = faults.some(({ episode, deadlineNs }) => episode && deadlineNs !== undefined);
-  return fillsTime ? Math.floor(ops * (1 - fromNs / scheduleEndNs(faults))) : reserveOps(ops);
+  if (fillsTime) return Math.floor(ops * (1 - fromNs / scheduleEndNs(faults)));
+  return ops - leaveEpisodeOps(ops);
 }
 
-export function reserveOps(ops: number): number {
-  return ops < MIN_OPS ? 0 : Math.min(Math.floor(ops / 3), MAX_EPISODE_OPS);
-}
-
-/** Returns the total of which `reserveOps` leaves the handovers their operations. */
+/** Returns the total of which `countEpisodeOps` leaves the handovers their operations. */
 export function addEpisodeOps(handoverOps: number): number {
   return handoverOps + Math.min(Math.floor(handoverOps / 2), MAX_EPISODE_OPS);
+}
+
+/** Returns the operations of `--ops` that the handovers may spend if episodes follow them. */
+export function leaveEpisodeOps(ops: number): number {
+  return ops - Math.min(Math.floor(ops / 3), MAX_EPISODE_OPS);
+}
+
+/** Returns the least frequent updates, because a fault follows a frequent operation closely without waiting for it. */
+function listTriggers(request: PlanRequest, context: PlanContext): OpName[] {
+  const { workload } = context;
+  const mix = planMix(request.mix, workload, context);
+  const operations = usedOperations(workload, mix, usesTransactions(workload, context));
+  const updates = operations.filter((f) => !isReadName(f));
+  const least = Math.min(...updates.map((f) => mix[f] ?? Infinity));
+  return updates.filter((f) => (mix[f] ?? Infinity) === least);
 }
 
 function explainNoKills({ mode }: PlanRequest, context: PlanContext): string {
@@ -74,12 +188,6 @@ function explainNoKills({ mode }: PlanRequest, context: PlanContext): string {
   return findDataLocation(mode, context) === 'memory'
     ? 'a follower cannot show that it has copied the data'
     : 'the target does not declare where it keeps its data';
-}
-
-function explainNoRemovals({ membership, valueBytes }: PlanRequest, context: PlanContext): string {
-  if (membership === false) return 'it is turned off by --no-membership';
-  if (valueBytes) return 'it is turned off by --value-size';
-  return ownsNodes(context) ? 'this mode does not tolerate it' : 'needs nodes that the run starts';
 }
 
 function explainKeptKnobs(

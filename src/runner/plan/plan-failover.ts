@@ -14,8 +14,8 @@ export function planFailover(
   return failoverMs ?? (services === undefined ? undefined : ASSUMED_FAILOVER_MS.services);
 }
 
-/** Returns the unit of time of a fitted schedule, in milliseconds. */
-export function planFittedFailover(request: PlanRequest, context: PlanContext): number {
+/** Returns the unit of time of a schedule, in milliseconds. */
+export function planTimeUnit(request: PlanRequest, context: PlanContext): number {
   const scale = request.timeScale ?? context.timeScale ?? regionTimeScale(context.regions);
-  return planFailover(request, context) || ASSUMED_FAILOVER_MS.fitted * scale;
+  return planFailover(request, context) || ASSUMED_FAILOVER_MS.unit * scale;
 }

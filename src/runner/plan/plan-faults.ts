@@ -1,12 +1,13 @@
 /** Plans the faults of a run, from an extension or the flags, and whether the load waits for them. */
-import { type Fault, hasStepTriggers, numberFaults, type Schedule } from '../../nemesis/fault.ts';
+import { type Fault, isStepSchedule, numberFaults, type Schedule } from '../../nemesis/fault.ts';
 import { ASSUMED_FAILOVER_MS } from '../../nemesis/schedules/assumed-failover.ts';
 import { separateFaults } from '../../nemesis/schedules/upgrade-schedule.ts';
 import { applyExclusions } from '../../nemesis/exclusions.ts';
+import { classifyWords } from './nemesis-words.ts';
 import type { Plan } from './plan.ts';
 import type { DrawnFaults, FaultPlanning, PlanContext } from './plan-context.ts';
 import { planFailover } from './plan-failover.ts';
-import { planNemesis, usesDefaultFaults } from './plan-nemesis.ts';
+import { planNemesis } from './plan-nemesis.ts';
 import type { PlanRequest } from './plan-request.ts';
 import { isSimulated, isThirdParty, isUnmanaged } from '../../base/deployment-facts.ts';
 import type { OwedFault } from '../obligations/owed-faults.ts';
@@ -14,7 +15,7 @@ import type { OwedFault } from '../obligations/owed-faults.ts';
 /** How long a fault waits for the members of a dynamic quorum to rejoin. */
 const SETTLE_NS = 60e9;
 
-export interface PlannedFaults extends Schedule, Pick<DrawnFaults, 'owed'> {
+export interface PlannedFaults extends Schedule, Pick<DrawnFaults, 'owed' | 'handovers'> {
   /** The requested faults, in the syntax of `--nemesis`. */
   readonly words: readonly string[];
   /** Whether the load ends with the last fault, instead of after a number of operations or seconds. */
@@ -24,7 +25,7 @@ export interface PlannedFaults extends Schedule, Pick<DrawnFaults, 'owed'> {
 export function planFaults(request: PlanRequest, planning: FaultPlanning): PlannedFaults {
   const { context } = planning;
   const { extensions } = context;
-  const { words, schedule, owed } =
+  const { words, schedule, owed, handovers } =
     extensions.find((each) => each.planFaults)?.planFaults?.(request, planning) ??
     planNemesis(request, planning);
   const drawn = applyExclusions(schedule.faults, context.services?.exclusions);
@@ -32,11 +33,11 @@ export function planFaults(request: PlanRequest, planning: FaultPlanning): Plann
   const hasLimit = request.timeLimitS !== undefined || request.ops !== undefined;
   const isTimed = context.nemeses.size > 0 || drawn.some(({ sequence }) => sequence !== undefined);
   // A fault that precedes the readmission of a member may take the majority away for good.
-  const awaitsMembers = context.dynamicQuorum === true && !isTimed && !hasStepTriggers(drawn);
+  const awaitsMembers = context.dynamicQuorum === true && !isTimed;
   const hasUnknownLength =
     awaitsMembers ||
     hasPods ||
-    hasStepTriggers(drawn) ||
+    isStepSchedule(drawn) ||
     extensions.some((each) => each.endsWithFaults);
   const untilHealed = hasUnknownLength && drawn.length > 0 && !hasLimit;
   // Kubernetes decides when a pod returns, so without a limit each fault waits for the previous one.
@@ -46,10 +47,10 @@ export function planFaults(request: PlanRequest, planning: FaultPlanning): Plann
   const isExcluded = ({ kind, origin }: OwedFault): boolean =>
     origin !== 'named' && hasKind(schedule.faults, kind) && !hasKind(drawn, kind);
   const remaining = owed.filter((each) => !isExcluded(each));
-  const isDefault = usesDefaultFaults(request.nemesis);
+  const isDefault = classifyWords(request.nemesis, context).kinds === undefined;
   if (isDefault && schedule.skipped.some(({ kind }) => kind === 'partition'))
     remaining.push(...oweUnsupportedPartition(context));
-  return { ...schedule, words, faults, owed: remaining, untilHealed };
+  return { ...schedule, words, faults, owed: remaining, handovers, untilHealed };
 }
 
 /**

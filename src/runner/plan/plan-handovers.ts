@@ -1,5 +1,4 @@
 /** Decides whether a run hands the majority over, and which faults and load may go with that. */
-import { given } from '../../base/given.ts';
 import {
   isSimulated,
   isThirdParty,
@@ -8,53 +7,68 @@ import {
 } from '../../base/deployment-facts.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { listDataNodes, type NodeGroups } from '../../nemesis/groups.ts';
-import { FAULT_KINDS, findFaultCaveat } from '../../nemesis/kinds.ts';
-import { splitNemesis } from '../../nemesis/nemesis.ts';
+import { type FaultKind, findFaultCaveat } from '../../nemesis/kinds.ts';
+import { allowsShape } from '../../nemesis/nemesis.ts';
 import { ASSUMED_FAILOVER_MS } from '../../nemesis/schedules/assumed-failover.ts';
-import type { HandoverOptions } from '../../nemesis/schedules/handover-schedule.ts';
 import {
+  type HandoverOptions,
+  listHandoverKinds,
+} from '../../nemesis/schedules/handover-schedule.ts';
+import type { FaultSet } from './fault-set.ts';
+import type { NemesisWords } from './nemesis-words.ts';
+import {
+  dependsOnMembers,
   type FaultPlanning,
   findMode,
-  findModeTarget,
   findDataLocation,
   hasDynamicQuorum,
   isLeaderOnly,
+  keepsPlannedTimes,
+  nameTimedRun,
   type PlanContext,
 } from './plan-context.ts';
-import { planEpisodes, reserveOps } from './plan-episodes.ts';
-import { planFailover, planFittedFailover } from './plan-failover.ts';
+import { planFailover, planTimeUnit } from './plan-failover.ts';
 import type { PlanRequest } from './plan-request.ts';
 import { planMix, usesTransactions } from './plan-workload.ts';
 
 /** With a smaller share of reads, a handover would mostly wait for the workload to choose one. */
 const MIN_READ_SHARE = 0.1;
-/** With `--nemesis`, a third-party system gets each sequence of moves twice, unless its failover takes longer than this. */
+/** Without episodes, a third-party system gets each sequence of moves twice, unless its failover takes longer than this. */
 const FAST_FAILOVER_MS = 2000;
 
-/** Returns undefined if the run keeps the classic schedule, which heals the network after each fault. */
+/** Returns the options of the handovers, or their obstacle. */
 export function planHandovers(
   request: PlanRequest,
-  planning: FaultPlanning,
-): HandoverOptions | undefined {
-  const { context, bugs, nodes } = planning;
+  { context, nodes }: FaultPlanning,
+  words: NemesisWords,
+  faults: FaultSet,
+): HandoverOptions | string {
   const { subject, services, capabilities } = context;
   const replicas = findReplicas(nodes, services);
-  const isClassic = requestsClassicSchedule(request, context, bugs);
-  if (isClassic || replicas.length < 3 || capabilities.partition !== true) return undefined;
+  if (replicas.length < 3) return 'they need three replicas';
+  const obstacle = findObstacle(request, context, words, faults);
+  if (obstacle !== undefined) return obstacle;
   const declared = findDataLocation(request.mode, context);
   const dynamicQuorum = hasDynamicQuorum(request.mode, context);
   // A follower that never serves cannot show that it has copied the data, so it must not be killed repeatedly. The
   // crashes of a durable system also hit the connected majority, which would lose a dynamic quorum.
   const sparesNodes = declared === 'memory' ? isLeaderOnly(request, context) : dynamicQuorum;
   const data = sparesNodes ? undefined : declared;
-  const fixedLeader = findModeTarget(request.mode, context).fixedLeader === true;
-  const dependsOnMembers = declared === 'memory' || dynamicQuorum || fixedLeader;
-  const isPlain = request.nemesis === undefined;
+  // The handovers choose their own shapes, so they leave a kind to the episodes if the user has chosen its shapes.
+  const isBare = (name: FaultKind): boolean =>
+    faults.usable.some(({ kind, shapesNamed }) => kind === name && !shapesNamed);
+  const has = (kind: FaultKind): boolean => faults.hasDefaults || isBare(kind);
   const hasLeases = isThirdParty(subject.target) && !isSimulated(context);
   const canDelay = (capabilities['link:delay'] ?? capabilities.link) === true;
-  const failoverMs = planFittedFailover(request, context);
+  const losesUnsynced = has('disk') && !isThirdParty(subject.target) && capabilities.disk === true;
+  const crashesAll =
+    (data === 'disk' || subject.recoversAll) &&
+    isBare('kill') &&
+    allowsShape(faults.usable, { kind: 'kill', shape: 'all' });
+  const failoverMs = planTimeUnit(request, context);
   const rounds = hasLeases && failoverMs <= FAST_FAILOVER_MS ? 2 : 1;
-  const handovers: HandoverOptions = {
+  return {
+    kinds: listHandoverKinds(data).filter(isBare),
     replicas,
     bystanders: services?.groups.flat().filter((node) => !replicas.includes(node)) ?? [],
     failoverNs: failoverMs * 1e6,
@@ -64,93 +78,47 @@ export function planHandovers(
     data,
     dynamicQuorum,
     awaitsRead: hasReads(request, context),
-    delaysLinks: isPlain && canDelay && context.regions === undefined,
-    crashAll:
-      isPlain && (data === 'disk' || subject.recoversAll)
-        ? chooseCrash(request, context)
-        : undefined,
-    membership: mayChangeMembers(request, context)
-      ? dependsOnMembers
-        ? 'single'
-        : 'moves'
-      : undefined,
-    fixedLeader,
+    delaysLinks: has('link') && canDelay && context.regions === undefined,
+    crashAll: crashesAll ? (losesUnsynced ? 'disk' : 'kill') : undefined,
+    changesMembers:
+      has('member') &&
+      explainNoMemberChanges(request, context) === undefined &&
+      !dependsOnMembers(request.mode, context),
     steersLoad: canSteerLoad(request, context),
     seesWrites: seesDiskWrites(context),
     // At the highest rate, the load cannot wait for the faults.
     rounds: request.timeLimitS === undefined && request.rate !== 'max' ? rounds : undefined,
-    ops: request.ops && request.ops - (isPlain ? reserveOps(request.ops) : 0),
+    ops: request.ops,
   };
-  if (!isPlain) return handovers;
-  return { ...handovers, episodes: planEpisodes(request, planning, handovers, dependsOnMembers) };
+}
+
+function findObstacle(
+  { nemesisIntervalS, nemesisAfter }: PlanRequest,
+  context: PlanContext,
+  { preset, kinds = [], others }: NemesisWords,
+  { usable }: FaultSet,
+): string | undefined {
+  const timedRun = nameTimedRun(context);
+  if (timedRun !== undefined) return `not in ${timedRun}`;
+  if (context.capabilities.partition !== true) return 'they need partitions';
+  const word = preset ?? others.find((each) => context.nemeses.has(each));
+  if (word !== undefined) return `not with --nemesis ${word}`;
+  if (kinds.includes('swarm') && !kinds.includes('all')) return 'not with --nemesis swarm';
+  // One handover follows the other without a gap, and without waiting for a particular operation.
+  if (nemesisIntervalS !== undefined) return 'not with --nemesis-interval';
+  if (nemesisAfter !== undefined) return 'not with --nemesis-after';
+  const partition = usable.find(({ kind }) => kind === 'partition');
+  return partition?.shapesNamed === false ? undefined : 'they need partition in --nemesis';
 }
 
 /** Returns whether hermes may choose between the workload's reads and updates, and retire its keys early. */
 export function canSteerLoad(request: PlanRequest, context: PlanContext): boolean {
-  return listClassicLoadFlags(request).length === 0 && isSteerable(context);
-}
-
-/** A custom workload may depend on choosing every operation and key itself. */
-export function isSteerable(context: PlanContext): boolean {
   const { workload, subject, module } = context;
   const { opsPerKey } = { ...subject.target.defaults, ...workload.defaults };
-  const isFree = module === undefined && opsPerKey === undefined;
-  return isFree && workload.checks.includes('linearizable') && hasReads({}, context);
-}
-
-/** Returns the flags with which the user has chosen the operations or their times. */
-export function listClassicLoadFlags({ mix, rate, opsPerKey, races }: PlanRequest): string[] {
-  return Object.keys(
-    given({
-      '--mix': mix,
-      '--rate': rate,
-      '--ops-per-key': opsPerKey,
-      '--races': races || undefined,
-    }),
-  );
-}
-
-/** Returns whether `--nemesis` is absent, or lists only kinds without shapes, of which one is `partition`. */
-export function allowsHandovers(nemesis: PlanRequest['nemesis'] = ['partition']): boolean {
-  const words = nemesis.flatMap(splitNemesis).map((word) => word.trim());
-  const kinds: readonly string[] = [...FAULT_KINDS, 'packet'];
-  return words.includes('partition') && words.every((word) => kinds.includes(word));
-}
-
-export function requestsClassicSchedule(
-  request: PlanRequest,
-  context: PlanContext,
-  bugs: FaultPlanning['bugs'],
-): boolean {
-  return (
-    listClassicScheduleFlags(request, context, bugs).length > 0 ||
-    context.extensions.some((each) => each.isClassic)
-  );
-}
-
-/** Returns the flags that depend on faults that have their own times. */
-export function listClassicScheduleFlags(
-  request: PlanRequest,
-  { upgrade, services }: PlanContext,
-  bugs: FaultPlanning['bugs'],
-): string[] {
-  const { nemesis, kubernetes, selector, namespace, context } = request;
-  const [cluster = 'kubernetes'] = Object.keys(given({ kubernetes, selector, namespace, context }));
-  return Object.keys(
-    given({
-      [`--nemesis ${nemesis?.join(',')}`]: allowsHandovers(nemesis) ? undefined : nemesis,
-      '--max-outage': request.maxOutageS,
-      '--nemesis-interval': request.nemesisIntervalS,
-      '--nemesis-after': request.nemesisAfter,
-      '--adaptive': request.adaptive || undefined,
-      '--upgrade-to': upgrade,
-      '--exact': request.exact || undefined,
-      '--suite': request.suite || undefined,
-      '--assertions': request.assertions || undefined,
-      [`--${cluster}`]: services?.kubernetes,
-      '--bug': bugs.find(({ run }) => run?.nemesis !== undefined),
-    }),
-  );
+  // A custom workload may depend on choosing every operation and key itself.
+  const isFree = module === undefined && opsPerKey === undefined && !keepsPlannedTimes(context);
+  const waits = request.rate !== 'max' && request.races !== true;
+  return isFree && waits && workload.checks.includes('linearizable') && hasReads(request, context);
 }
 
 /** Returns the nodes, or else the largest group of services that presumably store the data. */
@@ -171,23 +139,17 @@ function hasReads(request: PlanRequest, context: PlanContext): boolean {
   return (mix['read'] ?? 0) > MIN_READ_SHARE * total && !usesTransactions(workload, context);
 }
 
-/** Returns whether the flags let the handovers change the membership. */
-export function allowsMemberChanges({ nemesis, membership, valueBytes }: PlanRequest): boolean {
+/** Returns the reason why the membership changes only if the user names that, if there is one. */
+export function explainNoMemberChanges(
+  { mode: name, membership, valueBytes }: PlanRequest,
+  context: PlanContext,
+): string | undefined {
+  if (membership === false) return 'it is turned off by --no-membership';
   // A node may need longer to copy large values than a change may take.
-  return membership !== false && nemesis === undefined && !valueBytes;
-}
-
-function mayChangeMembers(request: PlanRequest, context: PlanContext): boolean {
-  const mode = findMode(request.mode, context);
+  if (valueBytes) return 'it is turned off by --value-size';
+  if (!ownsNodes(context)) return 'needs nodes that the run starts';
+  if (context.capabilities.member !== true) return context.capabilities.member;
+  const mode = findMode(name, context);
   const caveat = mode && findFaultCaveat(mode, { kind: 'member', shape: 'leave' });
-  const isSupported = context.capabilities.member === true && caveat === undefined;
-  return allowsMemberChanges(request) && isSupported && ownsNodes(context);
-}
-
-function chooseCrash(request: PlanRequest, context: PlanContext): HandoverOptions['crashAll'] {
-  const { subject, capabilities } = context;
-  const mode = findMode(request.mode, context);
-  const caveat = mode && findFaultCaveat(mode, { kind: 'kill', shape: 'all' });
-  if (caveat !== undefined || !ownsNodes(context) || capabilities.kill !== true) return undefined;
-  return !isThirdParty(subject.target) && capabilities.disk === true ? 'disk' : 'kill';
+  return caveat && 'this mode does not tolerate it';
 }

@@ -1,9 +1,9 @@
-/** Draws the knobs that a system declares, for a plain run and for the rounds of a hunt. */
+/** Draws the knobs that a system declares, for a run and for the rounds of a hunt. */
 import { ownsNodes } from '../../base/deployment-facts.ts';
 import { given } from '../../base/given.ts';
 import { type Random, random } from '../../base/random.ts';
-import type { PlanContext } from './plan-context.ts';
-import { requestsClassicSchedule } from './plan-handovers.ts';
+import { classifyWords } from './nemesis-words.ts';
+import { keepsPlannedTimes, type PlanContext } from './plan-context.ts';
 import type { Plan } from './plan.ts';
 import type { PlanRequest } from './plan-request.ts';
 import type { InjectableBug, KnobSetting } from './subject.ts';
@@ -17,7 +17,7 @@ export type Knobs = Readonly<Record<string, readonly KnobSetting[]>>;
 const SEEDS_PER_MILD_RUN = 12;
 const MILD_QUARTERS: readonly number[] = [0, 4];
 
-/** Returns the settings that the seed chooses for a plain run, and none if a flag selects another schedule. */
+/** Returns the settings that the seed chooses for a run with generated faults. */
 export function planKnobs(
   request: PlanRequest,
   seed: number,
@@ -26,11 +26,15 @@ export function planKnobs(
 ): KnobSetting[] {
   const { args, options, valueBytes } = request;
   const isConfigured =
-    args !== undefined || options !== undefined || bugs.some((bug) => bug.options !== undefined);
+    args !== undefined ||
+    options !== undefined ||
+    bugs.some((bug) => bug.options !== undefined || bug.run?.nemesis !== undefined);
   // With large values or distant nodes, a knob could make a correct system too slow to recover in time.
   const isSlow = Boolean(valueBytes) || context.regions !== undefined;
-  const isClassic = requestsClassicSchedule(request, context, bugs);
-  if (!ownsNodes(context) || isConfigured || isSlow || isClassic) return [];
+  const { preset, kinds } = classifyWords(request.nemesis, context);
+  const drawsFaults = preset !== undefined || (kinds?.some((word) => word !== 'none') ?? true);
+  const isEligible = drawsFaults && ownsNodes(context) && !keepsPlannedTimes(context);
+  if (!isEligible || isConfigured || isSlow) return [];
   const source = random(seed).split('knobs');
   const knobs = selectKnobs(request, context);
   const drawn = source.chance(1, SEEDS_PER_MILD_RUN)

@@ -7,6 +7,7 @@ import type { Plan } from './plan.ts';
 import type { PlanContext } from './plan-context.ts';
 import { addEpisodeOps } from './plan-episodes.ts';
 import type { PlannedFaults } from './plan-faults.ts';
+import { canSteerLoad } from './plan-handovers.ts';
 import { requireInteger, requirePositive } from './plan-numbers.ts';
 import type { PlanRequest } from './plan-request.ts';
 
@@ -47,11 +48,13 @@ export function planOps(
   // Operations take longer across regions, and would otherwise continue long after the last fault.
   const slowdown = regionTimeScale(context.regions);
   const expectedS = coverage && Math.min(MAX_HANDOVER_SECONDS, expectEndNs(faults, coverage) / 1e9);
+  const hasEpisodes = findEpisodesNs(faults) !== undefined;
   // Payloads would fill the store at the higher rate.
-  const isFast = pacing === 'handovers' && !request.valueBytes;
+  const isSteered = pacing === 'handovers' || (hasEpisodes && canSteerLoad(request, context));
+  const isFast = isSteered && !request.valueBytes;
   const planned = (isFast ? HANDOVER_OPS_PER_SECOND : OPS_PER_SECOND) * (expectedS ?? userLimitS);
   const usual = Math.ceil(Math.max(DEFAULT_OPS, planned) / slowdown);
-  if (coverage !== undefined && findEpisodesNs(faults) !== undefined) return addEpisodeOps(usual);
+  if (coverage !== undefined && hasEpisodes) return addEpisodeOps(usual);
   if (faults.length > 0) return usual;
   return timeLimitS === undefined ? Math.ceil(DEFAULT_OPS / slowdown) : UNLIMITED_OPS;
 }

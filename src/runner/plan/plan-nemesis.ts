@@ -1,49 +1,31 @@
-/** Plans the fault schedule from `--nemesis`, from the injected bugs' needs, or from the defaults. */
-import type { OpName } from '../../base/operation.ts';
+/** Plans the phases of a run from its set of faults. */
+import { holdsUserData, isSimulated, ownsNodes } from '../../base/deployment-facts.ts';
+import { given } from '../../base/given.ts';
+import type { NodeName, OpName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import { regionTimeScale } from '../../cluster/regions/regions.ts';
+import { type Fault, hasHandovers } from '../../nemesis/fault.ts';
 import { placeholderNodes } from '../../nemesis/groups.ts';
-import { type FaultChoice, parseNemesis, splitNemesis } from '../../nemesis/nemesis.ts';
-import {
-  DEFAULT_SCHEDULE_NS,
-  type GeneratorName,
-  type GeneratorOptions,
-  NAMED_GENERATORS,
-} from '../../nemesis/schedules/generators.ts';
+import { type FaultChoice, parseNemesis } from '../../nemesis/nemesis.ts';
+import { drawsAllKinds, MAINTENANCE, RANDOM_UPGRADE } from '../../nemesis/presets.ts';
+import { DEFAULT_SCHEDULE_NS } from '../../nemesis/schedules/phases.ts';
 import { drawSchedule } from '../../nemesis/schedules/pipeline.ts';
 import type { UpgradeOptions } from '../../nemesis/schedules/upgrade-schedule.ts';
-import { selectDefaultFaults } from './default-faults.ts';
-import { selectFittedFaults } from './fitted-faults.ts';
+import { type OwedFault, oweKinds } from '../obligations/owed-faults.ts';
+import { type FaultSet, selectFaults, selectToleratedFaults } from './fault-set.ts';
+import { classifyWords, type NemesisWords } from './nemesis-words.ts';
 import {
-  declaresDurability,
   type DrawnFaults,
   type FaultPlanning,
+  nameTimedRun,
   type PlanContext,
 } from './plan-context.ts';
-import { planFailover, planFittedFailover } from './plan-failover.ts';
+import { leaveEpisodeOps, planEpisodes } from './plan-episodes.ts';
+import { planFailover } from './plan-failover.ts';
 import { planHandovers } from './plan-handovers.ts';
-import { requirePositive } from './plan-numbers.ts';
-import { isReadName } from '../clients/updates.ts';
 import type { PlanRequest } from './plan-request.ts';
-import { planMix, usedOperations, usesTransactions } from './plan-workload.ts';
-import { selectStepFaults } from './step-faults.ts';
-import {
-  holdsUserData,
-  isSimulated,
-  isThirdParty,
-  ownsNodes,
-} from '../../base/deployment-facts.ts';
-import type { Fault } from '../../nemesis/fault.ts';
-import { type OwedFault, oweKinds } from '../obligations/owed-faults.ts';
-
-/** The word in `--nemesis` with which the leader may be upgraded before its followers. */
-const RANDOM_UPGRADE = 'upgrade:random';
-
-/** The word in `--nemesis` with which faults interrupt maintenance operations. `steps` implies it. */
-export const MAINTENANCE = 'maintenance';
-
-/** The word in `--nemesis` that selects the schedule without handovers, and its load. */
-export const CLASSIC = 'classic';
+import { planSteps, selectStepFaults } from './plan-steps.ts';
+import { usesTransactions } from './plan-workload.ts';
 
 /** The estimated operations per second of one client between faults, on a moderately busy machine. */
 const OPS_PER_CLIENT_SECOND = 50;
@@ -62,38 +44,81 @@ function estimateWorkloadNs(
 
 /** Returns the schedule, and the `--nemesis` arguments that reproduce it. */
 export function planNemesis(request: PlanRequest, planning: FaultPlanning): DrawnFaults {
-  const { context, random } = planning;
-  const { generator, kinds, others } = classifyWords(request.nemesis, context);
+  const { context, random, clients } = planning;
+  const words = classifyWords(request.nemesis, context);
+  const { preset, kinds, others } = words;
   const upgrade = planUpgrade(others.includes(RANDOM_UPGRADE), request, planning);
-  const options = planGeneratorOptions(generator, request, planning);
   const nodes = context.services ? placeholderNodes(context.services) : planning.nodes;
-  const handovers = planHandovers(request, planning);
-  // The kinds that accompany handovers need no time of their own, so even a short run keeps them all.
-  const fitting = handovers === undefined ? options : { ...options, durationNs: undefined };
-  const { words, wanted, ...selected } =
-    generator === 'classic' || kinds === undefined
-      ? selectDefaultFaults(kinds, request, nodes, planning, fitting)
-      : {
-          ...(generator === 'steps'
-            ? selectStepFaults(parseNemesis(kinds), request, nodes, context, random)
-            : selectFittedFaults(parseNemesis(kinds), request, nodes, context)),
-          words: [generator, ...kinds],
-          wanted: [],
-        };
-  const schedule = drawSchedule(random, planning.nodes, {
+  const faults = selectFaultSet(words, request, nodes, planning);
+  const first = planHandovers(request, planning, words, faults);
+  const options = typeof first === 'string' ? undefined : first;
+  const second = planEpisodes(request, planning, words, faults, nodes, options);
+  const third = planStepPhase(words, faults, request, context);
+  const handovers = options && {
     ...options,
-    ...selected,
-    generator: handovers === undefined ? generator : 'handovers',
+    ...(second.episodes && { hasEpisodes: true, ops: options.ops && leaveEpisodeOps(options.ops) }),
+  };
+  const drawn = drawSchedule(random, {
+    ...second,
     handovers,
+    steps: typeof third === 'string' ? undefined : third,
+    durationNs: estimateWorkloadNs(request, clients),
+    regionScale: regionTimeScale(context.regions),
     nemeses: others.flatMap((word) => context.nemeses.get(word) ?? []),
     adaptive: request.adaptive === true,
     after: planTrigger(request, context),
     upgrade,
-    maintenance: planMaintenance(others.includes(MAINTENANCE), generator, context),
+    maintenance: planMaintenance(words, context),
   });
-  const hasOnlyOthers = others.length > 0 && words[0] === 'none';
-  const owed = listOwed(kinds, wanted, schedule.faults);
-  return { words: [...(hasOnlyOthers ? [] : words), ...others], schedule, owed };
+  const obstacles = { handovers: first, episodes: second.obstacle, 'disk steps': third };
+  const omitted = Object.entries(obstacles).filter(([, each]) => typeof each === 'string');
+  const schedule = {
+    ...drawn,
+    // Handovers draw no shapes, so their run does not miss one that the system lacks, such as `partition:leader`.
+    skipped: faults.skipped.filter(({ kind }) => !handovers?.kinds.includes(kind)),
+    ...(faults.usable.length > 0 && {
+      omittedActions: second.omittedActions,
+      omittedPhases: Object.fromEntries(omitted) as Record<string, string>,
+    }),
+  };
+  const isUsual = preset === undefined || preset === 'classic';
+  const wanted = faults.usable.filter(({ swarm }) => isUsual && !swarm);
+  const hasOnlyOthers = others.length > 0 && faults.words[0] === 'none';
+  return {
+    words: [...(preset ? [preset] : []), ...(hasOnlyOthers ? [] : faults.words), ...others],
+    schedule,
+    owed: listOwed(kinds, wanted, drawn.faults),
+    ...given({ handovers }),
+  };
+}
+
+function selectFaultSet(
+  { preset, kinds }: NemesisWords,
+  request: PlanRequest,
+  nodes: readonly NodeName[],
+  planning: FaultPlanning,
+): FaultSet {
+  const { context } = planning;
+  if (preset !== 'steps' && !drawsAllKinds(preset))
+    return selectFaults(kinds, request, nodes, context);
+  const named = parseNemesis(kinds ?? []);
+  const selected =
+    preset === 'steps'
+      ? selectStepFaults(named, request, nodes, planning)
+      : selectToleratedFaults(request, nodes, context, named);
+  return { ...selected, words: kinds ?? [], hasDefaults: false };
+}
+
+function planStepPhase(
+  { preset }: NemesisWords,
+  { usable }: FaultSet,
+  request: PlanRequest,
+  context: PlanContext,
+): readonly FaultChoice[] | string {
+  if (preset === 'steps') return usable;
+  const planned = planSteps(usable, request, context);
+  const isOwnChoice = drawsAllKinds(preset) || nameTimedRun(context) !== undefined;
+  return isOwnChoice && typeof planned !== 'string' ? 'try --nemesis steps' : planned;
 }
 
 /** `words` is undefined for the default faults. Each kind is listed once, with the first origin that applies. */
@@ -113,67 +138,6 @@ function listOwed(
     ...wanted.map(({ kind }): OwedFault => ({ kind, origin: 'default' })),
   ];
   return all.filter((each) => each === all.find(({ kind }) => kind === each.kind));
-}
-
-/** Returns whether `--nemesis` is absent, or has only words that modify the default faults. */
-export function usesDefaultFaults(texts: PlanRequest['nemesis'] = []): boolean {
-  return texts.flatMap(splitNemesis).every((word) => word === MAINTENANCE || word === CLASSIC);
-}
-
-/** Separates the generator, its kinds of faults, and the other words: the user's nemeses and the modifiers of a schedule. */
-function classifyWords(
-  texts: PlanRequest['nemesis'],
-  { nemeses }: PlanContext,
-): { generator: GeneratorName; kinds: string[] | undefined; others: string[] } {
-  if (texts === undefined) return { generator: 'classic', kinds: undefined, others: [] };
-  const words = texts.flatMap((text) => (nemeses.has(text) ? [text] : splitNemesis(text)));
-  const others = words.filter((word) => nemeses.has(word));
-  others.push(...[RANDOM_UPGRADE, MAINTENANCE, CLASSIC].filter((word) => words.includes(word)));
-  const named = NAMED_GENERATORS.filter((name) => words.includes(name));
-  const kinds = words.filter((word) => ![...others, ...named].includes(word));
-  // The parser rejects `none` only if it also sees another word.
-  if (named.length > 0 && kinds.includes('none')) parseNemesis([...kinds, ...named]);
-  if (words.length > 0 && usesDefaultFaults(words))
-    return { generator: 'classic', kinds: undefined, others };
-  return { generator: named[0] ?? 'classic', kinds, others };
-}
-
-function planGeneratorOptions(
-  generator: GeneratorName,
-  request: PlanRequest,
-  { context, clients }: FaultPlanning,
-): GeneratorOptions {
-  const { subject, services, capabilities } = context;
-  const { nemesisIntervalS: intervalS, nemesisAfter } = request;
-  const failoverMs = planFailover(request, context);
-  const real = !isSimulated(context);
-  // With --nemesis-after, every fault waits for that operation instead of a message.
-  const usesMessageTypes = generator === 'fitted' && !real && nemesisAfter === undefined;
-  return {
-    durationNs: estimateWorkloadNs(request, clients),
-    intervalNs:
-      intervalS === undefined ? undefined : requirePositive('--nemesis-interval', intervalS) * 1e9,
-    failoverNs: failoverMs && failoverMs * 1e6,
-    fittedFailoverNs: planFittedFailover(request, context) * 1e6,
-    regionScale: regionTimeScale(context.regions),
-    services,
-    durable: declaresDurability(request.mode, context),
-    external: isThirdParty(subject.target),
-    real,
-    hasLeader: services === undefined && typeof capabilities['kill:leader'] !== 'string',
-    messageTypes: usesMessageTypes ? subject.simulator?.classifyMessages() : undefined,
-    triggers: generator === 'classic' ? [] : listTriggers(request, context),
-  };
-}
-
-/** Returns the least frequent updates, because a fault follows a frequent operation closely without waiting for it. */
-function listTriggers(request: PlanRequest, context: PlanContext): OpName[] {
-  const { workload } = context;
-  const mix = planMix(request.mix, workload, context);
-  const operations = usedOperations(workload, mix, usesTransactions(workload, context));
-  const updates = operations.filter((f) => !isReadName(f));
-  const least = Math.min(...updates.map((f) => mix[f] ?? Infinity));
-  return updates.filter((f) => (mix[f] ?? Infinity) === least);
 }
 
 /** Returns the operation of `--nemesis-after`. Throws a `UserError` if the workload has no such operation. */
@@ -200,17 +164,19 @@ export function listMaintenance(context: PlanContext): string[] {
 }
 
 /** Returns the maintenance operations that run in the background. One may block the system, which `--max-outage` forbids. */
-export function planBackgroundMaintenance(request: PlanRequest, context: PlanContext): string[] {
-  const isPlain = request.nemesis === undefined && request.maxOutageS === undefined;
-  return isPlain && ownsNodes(context) ? listMaintenance(context) : [];
+export function planBackgroundMaintenance(
+  request: PlanRequest,
+  context: PlanContext,
+  faults: readonly Fault[],
+): string[] {
+  const isUsual = request.nemesis === undefined || hasHandovers(faults);
+  const isAllowed = request.maxOutageS === undefined && ownsNodes(context);
+  return isUsual && isAllowed ? listMaintenance(context) : [];
 }
 
-function planMaintenance(
-  isNamed: boolean,
-  generator: GeneratorName,
-  context: PlanContext,
-): string[] {
-  const names = isNamed || generator === 'steps' ? listMaintenance(context) : [];
+function planMaintenance({ preset, others }: NemesisWords, context: PlanContext): string[] {
+  const isNamed = others.includes(MAINTENANCE);
+  const names = isNamed || preset === 'steps' ? listMaintenance(context) : [];
   if (!isNamed || names.length > 0) return names;
   throw new UserError(
     `--nemesis ${MAINTENANCE} is not supported here: ${holdsUserData(context) ? 'hermes did not start the nodes' : `${context.system} declares no maintenance operations`}.`,

@@ -135,6 +135,8 @@ export interface Plan {
     readonly count: number;
     readonly timeoutMs: number;
     readonly pacing: Pacing;
+    /** If set, hermes chooses between the workload's reads and updates, and replaces keys around faults. */
+    readonly isSteered?: true;
     /** If set, several clients periodically update one key at the same moment. */
     readonly races?: true;
     /** If set, a burst between handovers has all its writers, on up to this many keys. */
@@ -197,6 +199,7 @@ export interface Plan {
   /** If set, the handovers end once the run has this coverage. */
   readonly coverage?: CoverageGoal;
   readonly omittedActions?: NonNullable<Schedule['omittedActions']>;
+  readonly omittedPhases?: NonNullable<Schedule['omittedPhases']>;
   /** The target's maintenance operations that run in the background. */
   readonly maintenance?: readonly string[];
   /** The faults that must take effect, including those that did not fit into `faults`. Older plans lack them. */

@@ -1,7 +1,8 @@
 /** Measures the episodes of a run, and lists what they left out. */
 import { joinList } from '../../base/format.ts';
-import { restoresDefaults } from '../../nemesis/fault.ts';
-import { ACTION_NAMES } from '../../nemesis/schedules/episode-schedule.ts';
+import { hasHandovers, restoresDefaults } from '../../nemesis/fault.ts';
+import { FAULT_KINDS } from '../../nemesis/kinds.ts';
+import { RESTART } from '../../nemesis/schedules/episode-schedule.ts';
 import type { PlanContext } from '../plan/plan-context.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { CoverageProgress } from './coverage.ts';
@@ -62,34 +63,42 @@ export function findDefaultsNs(records: readonly FaultRecord[]): number | undefi
   return records.find(({ fault, bitten }) => bitten && restoresDefaults(fault))?.startNs;
 }
 
-/** Returns the actions that never took effect, and the faults on the leader that did not occur. */
-export function listUntestedEpisodes(
+/** Returns the phases that had an obstacle, the kinds that never took effect in an episode, and the faults on the leader that did not occur. */
+export function listUntestedPhases(
   plan: Plan,
   records: readonly FaultRecord[],
   context: PlanContext,
 ): string[] {
-  const { omittedActions } = plan;
-  if (omittedActions === undefined) return [];
+  const { omittedPhases = {}, omittedActions = {}, workload, faults } = plan;
+  // A test file has its own schedule.
+  if (workload.isTest) return [];
+  const phases = Object.entries(omittedPhases).map(([name, obstacle]) => `${name} (${obstacle})`);
+  if (!hasHandovers(faults) || 'episodes' in omittedPhases) return phases;
   const planned = listActions(records);
   const dropped = planned.find(({ startNs, error }) => startNs === undefined && error)?.error;
-  const explain = (action: string): string => {
-    const own = planned.find(({ fault }) => fault.episode?.action === action);
+  const explain = (kind: string): string => {
+    const own = planned.find(({ fault }) => fault.kind === kind);
     const failure = own?.error ?? own?.details?.[0] ?? dropped;
     const hasStarted = own?.startNs !== undefined;
     return failure ?? (hasStarted ? 'it had no effect' : 'the run was too short');
   };
-  const isEffective = (action: string): boolean =>
-    planned.some(({ fault, bitten }) => bitten && fault.episode?.action === action);
+  if (!planned.some(({ bitten }) => bitten))
+    return [...phases, `episodes (${explain(planned[0]?.fault.kind ?? '')})`];
   // Another entry says why a system does not support membership changes.
-  const isReported = (action: string): boolean =>
-    action !== 'removal' || context.capabilities.member === true;
-  const missing = ACTION_NAMES.filter((action) => !isEffective(action) && isReported(action));
-  const groups = Map.groupBy(missing, (action) => omittedActions[action] ?? explain(action));
+  const missing = FAULT_KINDS.filter(
+    (kind) =>
+      context.capabilities[kind] === true &&
+      (faults.some((fault) => fault.episode && fault.kind === kind) ||
+        (kind !== RESTART && kind in omittedActions)) &&
+      !planned.some(({ fault, bitten }) => bitten && fault.kind === kind),
+  );
+  const groups = Map.groupBy(
+    missing,
+    (kind) => (kind !== RESTART && omittedActions[kind]) || explain(kind),
+  );
   return [
-    ...Array.from(groups, ([reason, actions]) => {
-      const isAll = actions.length > 1 && !planned.some(({ bitten }) => bitten);
-      return `${isAll ? 'episodes' : `${joinList(actions)} in an episode`} (${reason})`;
-    }),
+    ...phases,
+    ...Array.from(groups, ([reason, kinds]) => `${joinList(kinds)} in an episode (${reason})`),
     ...listUntestedLeaders(plan, planned, context),
   ];
 }

@@ -95,7 +95,8 @@ export class Load {
       faults: listBurstFaults(plan),
       minOps: plan.operations === undefined ? plan.minOps : undefined,
       endNs: plan.coverage ? expectEndNs(plan.faults, plan.coverage) : (episodesNs ?? endNs),
-      episodes: episodesNs === undefined ? undefined : { ops: countEpisodeOps(plan), endNs },
+      episodes: episodesNs === undefined ? undefined : describeEpisodes(plan),
+      hasHandovers: hasHandovers(plan.faults),
       limitNs: plan.timeLimitMs * 1e6,
       mixed: Object.keys(mix).filter((f) => mix[f] !== 0),
       estimate: plan.coverage && options.estimate,
@@ -157,6 +158,17 @@ export class Load {
     const template = writeTemplate(this.#createAdapter?.().request(op) ?? op);
     if (template !== undefined) this.#write = { f, template };
   }
+}
+
+function describeEpisodes(plan: Plan): NonNullable<ClientPoolOptions['episodes']> {
+  const faults = plan.faults.filter(({ episode }) => episode !== undefined);
+  return {
+    // A rate spreads the operations by itself.
+    ops: typeof plan.clients.pacing === 'object' ? 0 : countEpisodeOps(plan),
+    endNs: scheduleEndNs(plan.faults),
+    sequences: new Set(faults.map(({ sequence }) => sequence)).size,
+    hasDeadline: faults.some(({ deadlineNs }) => deadlineNs !== undefined),
+  };
 }
 
 /** The built-in workloads keep a burst for every fault, so that their stored plans replay unchanged. */

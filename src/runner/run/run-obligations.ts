@@ -1,7 +1,7 @@
 /** Lists what a run failed to show: that its faults took effect, that it had a chance to fail, and what its extensions owe. */
 import { count, duration, joinList, plural } from '../../base/format.ts';
 import type { MissingNode } from '../../cluster/system.ts';
-import { hasStepTriggers } from '../../nemesis/fault.ts';
+import { isStepSchedule } from '../../nemesis/fault.ts';
 import { checkDataFaulted, checkDiskSteps } from '../obligations/fault-targets.ts';
 import { KINDS } from '../../nemesis/kinds.ts';
 import { findUnmet, type Obligation } from '../obligations/obligation.ts';
@@ -45,7 +45,7 @@ export function listUnmet(run: RunEvents, requirements: Requirements): Obligatio
   const planned = run.faults.map(({ fault }) => fault);
   const { owedFaults = oweKinds(planned) } = requirements;
   const faults = [
-    hasStepTriggers(planned) ? checkDiskSteps(run.faults) : undefined,
+    isStepSchedule(planned) ? checkDiskSteps(run.faults) : undefined,
     ...findMissingFaults(owedFaults, listEffects(run.faults)),
     checkDataFaulted(run.faults, requirements.services, run.interrupted),
   ];

@@ -1,6 +1,7 @@
 /** Decides when each fault becomes due: at its planned time, or relative to the previous fault in its sequence. */
 import { getOrCreate } from '../../base/get-or-create.ts';
 import type { HistoryEvent } from '../../history/event.ts';
+import { HANDOVER_SEQUENCE } from '../../nemesis/fault.ts';
 import type { ConditionContext } from './conditions/condition.ts';
 import type { FaultState } from './fault-state.ts';
 
@@ -23,8 +24,8 @@ export class Sequences {
   readonly #sequences = new Map<number, Sequence>();
   /** The turn of each handover and of each companion. */
   readonly #turns = new Map<FaultState, Turn>();
-  /** The first fault of the episodes until it is due, and the faults that must have been healed by then. */
-  #firstEpisode: FaultState | undefined;
+  /** The first fault of each sequence of episodes until it is due, and the faults that must have been healed by then. */
+  readonly #firstEpisodes: FaultState[] = [];
   readonly #beforeEpisodes: FaultState[] = [];
   /** The functions that resume the sequences which wait for a successful operation. */
   readonly #recovering = new Set<() => void>();
@@ -41,7 +42,7 @@ export class Sequences {
     const { turns } = getOrCreate(this.#sequences, sequence, () => ({ turns: [], next: 0 }));
     if (!accompanies) turns.push({ entry, companions: [] });
     const turn = turns.at(-1);
-    if (entry.fault.episode === undefined) this.#beforeEpisodes.push(entry);
+    if (sequence === HANDOVER_SEQUENCE) this.#beforeEpisodes.push(entry);
     if (turn === undefined || (!turn.entry.fault.handover && !turn.entry.fault.episode)) return;
     if (accompanies) turn.companions.push(entry);
     this.#turns.set(entry, turn);
@@ -54,19 +55,18 @@ export class Sequences {
       const { atNs, sequence } = entry.fault;
       if (sequence !== undefined && started.has(sequence)) continue;
       if (sequence !== undefined) started.add(sequence);
-      if (entry.fault.episode === undefined) this.#arm(entry, atNs);
-      else this.#firstEpisode = entry;
+      if (entry.fault.episode === undefined || this.#beforeEpisodes.length === 0)
+        this.#arm(entry, atNs);
+      else this.#firstEpisodes.push(entry);
     }
   }
 
-  /** Starts the episodes if the other sequences have ended, which they do at no planned time. */
+  /** Starts the episodes if the handovers have ended, which they do at no planned time. */
   startEpisodesIfDue(): void {
-    const first = this.#firstEpisode;
-    if (first === undefined) return;
+    if (this.#firstEpisodes.length === 0) return;
     while (this.#beforeEpisodes.at(-1)?.state === 'off') this.#beforeEpisodes.pop();
     if (this.#beforeEpisodes.length > 0) return;
-    this.#firstEpisode = undefined;
-    this.#armAfterRecovery(first, 0);
+    for (const first of this.#firstEpisodes.splice(0)) this.#armAfterRecovery(first, 0);
   }
 
   observe({ type }: HistoryEvent): void {

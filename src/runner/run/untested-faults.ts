@@ -5,7 +5,7 @@ import { FAULT_KINDS, KINDS } from '../../nemesis/kinds.ts';
 import type { PlanContext } from '../plan/plan-context.ts';
 import type { Plan } from '../plan/plan.ts';
 import { listUntried } from './coverage.ts';
-import { listUntestedEpisodes } from './episodes.ts';
+import { listUntestedPhases } from './episodes.ts';
 import type { FaultRecord } from './fault-record.ts';
 import { listUndeclared, listUnused } from './untested-declarations.ts';
 
@@ -38,7 +38,7 @@ export function listUntestedFaults(
     ...kinds,
     ...(hasLinks && !hasDelay && !plan.workload.isTest ? ['link:delay'] : []),
     ...(hasHandovers(plan.faults) ? listUntestedMoves(plan, faults) : []),
-    ...listUntestedEpisodes(plan, faults, context),
+    ...listUntestedPhases(plan, faults, context),
     ...listUnused(plan, faults, context),
     ...listUndeclared(plan, context),
   ];

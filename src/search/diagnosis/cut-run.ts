@@ -57,7 +57,14 @@ export function cutRun(run: RunToCut): CutRun[] {
 
 /** A trial has a fixed budget, so a schedule that ends by coverage gets the time that it took in the run. */
 function withFixedLength(original: Plan, { nemesis }: History): Plan {
-  const { coverage, minOps, sequences: _, omittedActions: __, ...plan } = original;
+  const {
+    coverage,
+    minOps,
+    sequences: _,
+    omittedActions: __,
+    omittedPhases: ___,
+    ...plan
+  } = original;
   if (coverage === undefined) return plan;
   const events = listScheduledEvents(original, nemesis);
   const lastNs = events.at(-1)?.time ?? 0;

@@ -115,7 +115,7 @@ function layOut(
 /** A repetition neither preempts the previous one nor leaves a restart unfinished. */
 function toFault(step: Step, isFirst = true, isLast = true): Fault {
   const { healNs: _, role: __, isBackground: ___, isAdded: ____, ...rest } = step;
-  const { preemptsAfterNs, awaitsRestart, ...fault } = rest;
+  const { episode: _____, preemptsAfterNs, awaitsRestart, ...fault } = rest;
   return {
     ...fault,
     ...(isFirst && fault.atStep && { atStep: onRunningNode(fault.atStep) }),

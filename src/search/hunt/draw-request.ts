@@ -5,9 +5,7 @@
  */
 import { given } from '../../base/given.ts';
 import { type Random, random } from '../../base/random.ts';
-import { allowsHandovers } from '../../runner/plan/plan-handovers.ts';
 import { applyKnobs, drawKnobs, type Knobs } from '../../runner/plan/plan-knobs.ts';
-import { CLASSIC } from '../../runner/plan/plan-nemesis.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import { drawSuiteRequest } from './draw-suite.ts';
 import { drawTestRequest, type TestSpace } from './draw-test.ts';
@@ -128,10 +126,7 @@ export function drawRequest(seed: number, space: SearchSpace): PlanRequest {
     races: (!space.simulated && source.split('races').chance(1, 2)) || undefined,
     nemesis: [hasFaults ? source.split('style').pick(styles) : 'none'],
   };
-  // One round tries the handovers, so the others get all shapes of the kinds that the user has named.
-  const classic = fixed.nemesis &&
-    allowsHandovers(fixed.nemesis) && { nemesis: [...fixed.nemesis, CLASSIC] };
-  return given({ ...drawn, ...given(fixed), ...settings, ...classic });
+  return given({ ...drawn, ...given(fixed), ...settings, knobs: false });
 }
 
 /** Draws an operation first, so that one which only a single workload invokes is tested as often as the others. */

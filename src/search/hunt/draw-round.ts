@@ -5,9 +5,8 @@
 import { given } from '../../base/given.ts';
 import { type Random, random } from '../../base/random.ts';
 import { splitNemesis } from '../../nemesis/nemesis.ts';
-import { allowsHandovers, allowsMemberChanges } from '../../runner/plan/plan-handovers.ts';
 import { applyKnobs } from '../../runner/plan/plan-knobs.ts';
-import { MAINTENANCE } from '../../runner/plan/plan-nemesis.ts';
+import { MAINTENANCE } from '../../nemesis/presets.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import type { KnobSetting } from '../../runner/plan/subject.ts';
 import {
@@ -105,6 +104,11 @@ export function listFirstRounds(seed: number, space: SearchSpace): Round[] {
   const later = basic.filter((round) => !isEarly(round));
   return [...first, ...steps, ...(heavy ? [heavy] : []), ...later];
 }
+
+const allowsHandovers = (nemesis: readonly string[] = ['partition']): boolean =>
+  nemesis.flatMap(splitNemesis).includes('partition') && nemesis[0] !== 'sweep';
+const allowsMemberChanges = ({ nemesis, membership }: PlanRequest): boolean =>
+  membership !== false && nemesis === undefined;
 
 /** Returns the run of `hermes fuzz` with extreme knobs, if it has handovers and the default mode tolerates its faults. */
 function listPlainRounds(space: SearchSpace): Round[] {

@@ -3,7 +3,7 @@ import type { Mode } from '../../base/mode.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { Workload } from '../../runner/clients/workload.ts';
 import { placeholderNodes } from '../../nemesis/groups.ts';
-import { selectFittedFaults } from '../../runner/plan/fitted-faults.ts';
+import { selectToleratedFaults } from '../../runner/plan/fault-set.ts';
 import { makePlan } from '../../runner/plan/make-plan.ts';
 import { planMode } from '../../runner/plan/plan-checks.ts';
 import { planNodes } from '../../runner/plan/plan-cluster.ts';
@@ -11,7 +11,7 @@ import { declaresDurability, type PlanContext } from '../../runner/plan/plan-con
 import { oweUnsupportedPartition } from '../../runner/plan/plan-faults.ts';
 import type { OwedFault } from '../../runner/obligations/owed-faults.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
-import { planFittedFailover } from '../../runner/plan/plan-failover.ts';
+import { planTimeUnit } from '../../runner/plan/plan-failover.ts';
 import { listMaintenance } from '../../runner/plan/plan-nemesis.ts';
 import { explainNoPayloads } from '../../runner/plan/plan-payloads.ts';
 import { isAlreadyRunning, type PlanRequest } from '../../runner/plan/plan-request.ts';
@@ -107,7 +107,7 @@ export async function surveySystem(setup: TestSetup, budgetMs?: number): Promise
       fixed: request,
       simulated: isSimulated(context),
       sharedLog: context.subject.sharedLog === true,
-      failoverMs: planFittedFailover(request, context),
+      failoverMs: planTimeUnit(request, context),
       isolatesRuns,
       storeWide: context.subject.target.storeWide ?? [],
       nodeCounts,
@@ -137,7 +137,7 @@ function surveyTest(
     fixed: request,
     simulated: false,
     sharedLog: false,
-    failoverMs: planFittedFailover(request, context),
+    failoverMs: planTimeUnit(request, context),
     isolatesRuns: false,
     storeWide: [],
     nodeCounts: [],
@@ -259,7 +259,7 @@ function surveyFaults(
     (context.services && placeholderNodes(context.services)) ??
     context.nodes ??
     planNodes(request.nodes ?? context.usualNodes ?? 3);
-  const faults = selectFittedFaults([], { ...request, mode: mode?.name }, nodes, context);
+  const faults = selectToleratedFaults({ ...request, mode: mode?.name }, nodes, context);
   const isNamed = context.modes.length > 1 && request.cluster === undefined;
   return {
     mode,

@@ -3,10 +3,11 @@
  * fails. The search in this file tries one candidate at a time until none is left, which suits simulated runs. Real
  * clusters use the same reductions through `shrink-parallel.ts`.
  */
+import { given } from '../../base/given.ts';
 import { reductions } from '../../base/reductions.ts';
 import type { NodeName } from '../../base/operation.ts';
 import type { PlannedOperation } from '../../runner/clients/pacers.ts';
-import { type Fault, hasHandovers } from '../../nemesis/fault.ts';
+import { type Fault, findEpisodesNs, hasHandovers } from '../../nemesis/fault.ts';
 import type { HistoryEvent, NemesisEvent } from '../../history/event.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import {
@@ -30,7 +31,7 @@ export interface ShrinkPlanOptions {
 }
 
 /**
- * Gives the faults of an adaptive plan, or of one with handovers, the times at which they occurred. They would otherwise
+ * Gives the faults of an adaptive plan, or of one with handovers or episodes, the times at which they occurred. They would otherwise
  * move whenever operations are removed.
  */
 export function withRecordedFaults(plan: Plan, nemesis: readonly NemesisEvent[]): Plan {
@@ -40,18 +41,21 @@ export function withRecordedFaults(plan: Plan, nemesis: readonly NemesisEvent[])
     sequences: __,
     minOps: ___,
     omittedActions: ____,
+    omittedPhases: _____,
     ...rest
   } = withRecordedTour(plan, nemesis);
   const isAdaptive = adaptive !== undefined && plan.sim === undefined;
-  if (!isAdaptive && !hasHandovers(plan.faults)) return plan;
+  const waits = hasHandovers(plan.faults) || findEpisodesNs(plan.faults) !== undefined;
+  if (!isAdaptive && !waits) return plan;
   const faults = plan.faults.flatMap((fault): Fault[] => {
-    const { id, kind, shape, params, forNs } = fault;
+    const { id, kind, shape, params, forNs, messageTypes } = fault;
     const [start, stop] = nemesis.filter(({ value }) => value.id === id);
     if (start === undefined) return [];
     // The fault of an episode may have been moved to the leader.
     const { nodes, links } = fault.episode === undefined ? fault : start.value;
     const endNs = Number(stop?.value['endedNs'] ?? start.time + forNs);
-    return [{ id, kind, shape, nodes, links, params, atNs: start.time, forNs: endNs - start.time }];
+    const times = { atNs: start.time, forNs: endNs - start.time };
+    return [{ id, kind, shape, nodes, links, params, ...times, ...given({ messageTypes }) }];
   });
   return { ...rest, faults: faults.sort((a, b) => a.atNs - b.atNs) };
 }

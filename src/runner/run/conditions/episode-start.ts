@@ -11,11 +11,13 @@ import type { Reactions } from './reactions.ts';
 const BUSY_UPDATES = 30;
 const POLL_NS = 10e6;
 
+/** `trigger` replaces the wait for a busy system. */
 export function whenBusy(
   entry: FaultState,
   run: ConditionContext,
   reactions: Reactions,
   begin: Begin,
+  trigger: Condition | undefined,
 ): Condition {
   const { settleNs, waitNs = 0, recoveryNs = 0 } = entry.fault;
   const isOver = (): boolean => run.isStopped() || entry.state !== 'planned';
@@ -25,6 +27,7 @@ export function whenBusy(
     else run.at(run.nowNs() + POLL_NS, () => poll(isMet, limitNs, done));
   };
   const raiseLoad = (): void => {
+    if (trigger !== undefined) return trigger.arm?.(run.nowNs());
     const updates = reactions.updates + BUSY_UPDATES;
     run.raiseLoad(entry);
     poll(
@@ -63,7 +66,12 @@ export function whenBusy(
       },
     );
   };
-  return { arm: (dueNs) => run.at(dueNs, settleNs === undefined ? aim : () => settle(settleNs)) };
+  return {
+    arm: (dueNs) => run.at(dueNs, settleNs === undefined ? aim : () => settle(settleNs)),
+    observe(event, access) {
+      if (entry.waits === 'trigger' || entry.waits === 'idle') trigger?.observe?.(event, access);
+    },
+  };
 }
 
 /** The fault keeps its planned node if none of its candidates leads. */

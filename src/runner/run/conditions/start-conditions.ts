@@ -23,13 +23,16 @@ export function createStartCondition(
   begin: Begin,
 ): Condition {
   const { atStep, maintenance, episode, accompanies } = entry.fault;
-  if (episode !== undefined && !accompanies) return whenBusy(entry, run, reactions, begin);
   const isOver = (): boolean => run.isStopped() || entry.state !== 'planned';
   const state = { isOver, isPostponed: run.mustPostpone };
   const beginAtStep = (): void => begin(entry.step === undefined ? 'timeout' : 'step');
   if (atStep !== undefined)
     return whenDue(run, () => void moments.awaitStep(entry, state, beginAtStep));
-  const condition = selectTrigger(entry, run, begin);
+  const trigger = entry.fault.after === undefined ? undefined : whenTriggered(entry, run, begin);
+  const condition =
+    episode === undefined || accompanies
+      ? selectTrigger(entry, run, begin)
+      : whenBusy(entry, run, reactions, begin, trigger);
   if (maintenance === undefined) return condition;
   const arm = (dueNs: number): void => {
     run.at(dueNs - MAINTENANCE_LEAD_NS, () => void moments.maintain(entry, isOver));

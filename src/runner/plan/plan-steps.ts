@@ -1,24 +1,43 @@
-/** Selects the faults of `--nemesis steps`. */
+/** Decides whether a run crashes its nodes at their disk steps, and with which faults. */
 import type { NodeName } from '../../base/operation.ts';
-import type { Random } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
 import { KILL_THEN_POWER } from '../../nemesis/kinds.ts';
 import { type FaultChoice, formatChoice, parseNemesis } from '../../nemesis/nemesis.ts';
 import type { SelectedFaults } from '../../nemesis/support.ts';
-import { selectFittedFaults } from './fitted-faults.ts';
-import { declaresDurability, findMode, type PlanContext } from './plan-context.ts';
+import { selectToleratedFaults } from './fault-set.ts';
+import {
+  declaresDurability,
+  type FaultPlanning,
+  findMode,
+  type PlanContext,
+} from './plan-context.ts';
 import type { PlanRequest } from './plan-request.ts';
 
 const KINDS = ['kill', 'power'];
 const SHAPES = ['one', 'all'];
 
-/** Returns the crashes that the user named, or else those that the system promises to tolerate. */
+/** Returns the crashes of the disk steps among the episodes, or their obstacle. Only `power` mounts the disks that show the steps. */
+export function planSteps(
+  usable: readonly FaultChoice[],
+  request: PlanRequest,
+  context: PlanContext,
+): readonly FaultChoice[] | string {
+  const { capabilities, system } = context;
+  if (capabilities.power !== true) return capabilities.power;
+  if (!declaresDurability(request.mode, context))
+    return `${system} does not declare that its data is on disk`;
+  const crashes = usable.filter(isSuitable);
+  const power = crashes.filter(({ kind }) => kind === 'power');
+  if (power.length === 0) return 'try --nemesis steps';
+  return mayMix(request, context) ? crashes : power;
+}
+
+/** Returns the crashes of `--nemesis steps` that the user named, or else those that the system promises to tolerate. */
 export function selectStepFaults(
   named: readonly FaultChoice[],
   request: PlanRequest,
   nodes: readonly NodeName[],
-  context: PlanContext,
-  random: Random,
+  { context, random }: FaultPlanning,
 ): SelectedFaults {
   const { capabilities } = context;
   if (capabilities.power !== true)
@@ -33,7 +52,7 @@ export function selectStepFaults(
       'Choose among kill and power, in the shapes one and all.',
     );
   const select = (choices: readonly FaultChoice[]): SelectedFaults =>
-    selectFittedFaults(choices, request, nodes, context);
+    selectToleratedFaults(request, nodes, context, choices);
   const isDurable = declaresDurability(request.mode, context);
   const kinds = parseNemesis(isDurable ? KINDS : ['kill']);
   const selected = select(
@@ -49,11 +68,15 @@ export function selectStepFaults(
     const possible = isDurable && nodes.length === 1 ? ['all'] : shapes;
     return select(kinds.map((choice) => ({ ...choice, shapes: possible, shapesNamed: true })));
   }
-  const caveat = findMode(request.mode, context)?.faultCaveats?.[KILL_THEN_POWER];
-  const isMixed = caveat === undefined || request.expect !== undefined;
+  const isMixed = mayMix(request, context);
   return { usable: isMixed ? usable : [random.split('crashes').pick(usable)], skipped };
 }
 
 function isSuitable({ kind, shapes, shapesNamed }: FaultChoice): boolean {
   return KINDS.includes(kind) && (!shapesNamed || shapes.every((shape) => SHAPES.includes(shape)));
+}
+
+function mayMix({ mode, expect }: PlanRequest, context: PlanContext): boolean {
+  const caveat = findMode(mode, context)?.faultCaveats?.[KILL_THEN_POWER];
+  return caveat === undefined || expect !== undefined;
 }

@@ -1,30 +1,29 @@
 /**
- * Builds the schedules of `--nemesis combined`, which inject a fault while the system is still dealing with the previous
- * one. Independent draws rarely do that, because they choose another node and wait for the cluster to recover.
+ * Draws the episodes that inject a fault while the system is still dealing with the previous one. Independent draws
+ * rarely do that, because they choose another node and wait for the cluster to recover.
  */
 import type { NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
-import { killsNodes, REJOIN_NS } from '../constraints.ts';
+import { killsNodes } from '../constraints.ts';
 import type { Fault, FaultKind } from '../fault.ts';
-import { type FittedOptions, WAIT_FAILOVERS } from './fitted-schedule.ts';
-import { listDataNodes, type NodeGroups } from '../groups.ts';
-import { getSelector } from '../kinds.ts';
+import { listDataNodes } from '../groups.ts';
 import { allowsShape, type FaultChoice, formatChoice } from '../nemesis.ts';
 import { retarget } from '../retarget.ts';
-import type { Selection } from '../selection.ts';
+import { drawFault } from './episode-faults.ts';
+import { type EpisodeOptions, WAIT_FAILOVERS } from './episode-options.ts';
 
-export interface CombinedOptions extends FittedOptions {
-  /** If there are services, the faults are aimed at one of them, preferably at one that stores data. */
-  readonly services?: NodeGroups | undefined;
-  readonly hasLeader: boolean;
-}
-
-interface Draw extends CombinedOptions {
+interface Draw extends EpisodeOptions {
   readonly random: Random;
   readonly choices: readonly FaultChoice[];
-  readonly nodes: readonly NodeName[];
   readonly target: NodeName;
+}
+
+export interface Recoveries {
+  /** A fault that lasts for all episodes. */
+  readonly background: Omit<Fault, 'atNs' | 'forNs'> | undefined;
+  /** Each fault of an episode but the first is due as soon as the previous one has been healed. */
+  drawEpisode(): Fault[];
 }
 
 /** The kinds that a node must recover from, with repetitions for weight. Recovery from a crash runs the most code. */
@@ -38,6 +37,8 @@ const KINDS_BY_WEIGHT: readonly FaultKind[] = [
   'disk',
 ];
 const SLOW_DISK = { kind: 'disk', shape: 'slow' } as const;
+/** A long fault leaves the node with much to catch up on. */
+const STYLE = { lengths: [1.2], strength: 1 };
 
 /**
  * How many failovers a fault waits for its node to serve an update again. The short waits end during recovery or
@@ -45,30 +46,32 @@ const SLOW_DISK = { kind: 'disk', shape: 'slow' } as const;
  */
 const WAITS = [0.03, 0.1, 0.3, 1, WAIT_FAILOVERS, WAIT_FAILOVERS];
 
-/** Returns the faults in time order. Throws a `UserError` if a fault that the user named cannot be combined. */
-export function buildCombinedSchedule(
+/** Chooses the node, preferably one that stores data. Throws a `UserError` if a fault that the user named does not suit it. */
+export function planRecoveries(
   random: Random,
   allowed: readonly FaultChoice[],
-  members: readonly NodeName[],
-  options: CombinedOptions,
-): Fault[] {
-  const { durationNs, services, durable } = options;
-  const nodes = services?.groups.flat() ?? members;
-  const candidates = services === undefined ? nodes : listDataNodes(services);
+  options: EpisodeOptions,
+): Recoveries | undefined {
+  const { services, durable } = options;
+  const nodes = services?.groups.flat() ?? options.nodes;
   const usable = allowed.flatMap((choice) => restrictToOneNode(choice, nodes));
-  if (usable.length === 0) return [];
+  if (usable.length === 0) return undefined;
   // A slow disk prolongs recovery and the time for which data is unsynced. Other disk faults would overwrite its setting.
   const withoutDisk = usable.filter(({ kind }) => kind !== 'disk');
   const canBeSlow = durable && allowsShape(allowed, SLOW_DISK) && withoutDisk.length > 0;
   const isNamed = allowed.some(({ kind, shapesNamed }) => kind === 'disk' && shapesNamed);
   const isSlow =
     canBeSlow && (random.chance(1, 2) || (isNamed && withoutDisk.length === usable.length));
-  const choices = isSlow ? withoutDisk : usable;
-  const draw = { ...options, random, choices, nodes, target: random.pick(candidates) };
+  const target = random.pick(services === undefined ? nodes : listDataNodes(services));
+  const draw = { ...options, random, choices: isSlow ? withoutDisk : usable, nodes, target };
   const params = { delayMs: random.between(20, 200) };
-  const slowDisk = { ...SLOW_DISK, nodes: [draw.target], links: [], params, sequence: 2 };
-  const background = isSlow ? [{ ...slowDisk, atNs: 0, forNs: durationNs, id: 0 }] : [];
-  return [...background, ...drawSequence(draw)];
+  return {
+    background: isSlow ? { ...SLOW_DISK, id: 0, nodes: [target], links: [], params } : undefined,
+    drawEpisode: () =>
+      (random.chance(1, 4) && drawElection(draw)) ||
+      (random.chance(1, 2) && drawUnsyncedRecovery(draw)) ||
+      drawRecovery(draw),
+  };
 }
 
 function restrictToOneNode(choice: FaultChoice, nodes: readonly NodeName[]): FaultChoice[] {
@@ -84,32 +87,12 @@ function restrictToOneNode(choice: FaultChoice, nodes: readonly NodeName[]): Fau
   );
 }
 
-function drawSequence(draw: Draw): Fault[] {
-  const { random, durationNs, failoverNs, intervalNs, durable, external, real } = draw;
-  const faults: Fault[] = [];
-  const gapNs = intervalNs ?? Math.round(failoverNs / 2);
-  for (let atNs = Math.min(gapNs, durationNs / 4); ; atNs += gapNs) {
-    const group =
-      (random.chance(1, 4) && drawElection(draw)) ||
-      (random.chance(1, 2) && drawUnsyncedRecovery(draw)) ||
-      drawRecovery(draw);
-    for (const [i, fault] of group.entries()) {
-      const forNs = Math.min(fault.forNs, durationNs - atNs);
-      if (forNs <= 0) return faults;
-      const recovery = real && i === 0 && { recoveryNs: WAIT_FAILOVERS * failoverNs };
-      faults.push({ ...fault, ...recovery, atNs, forNs, sequence: 1 });
-      atNs += forNs;
-    }
-    if (external && !durable && group.some(killsNodes)) atNs += REJOIN_NS;
-  }
-}
-
-/** Draws two or three faults of the target. Each is due as soon as the previous one has been healed. */
+/** Draws two or three faults of the target. */
 function drawRecovery(draw: Draw): Fault[] {
   const { random, failoverNs } = draw;
   const length = random.between(2, 3);
   return Array.from({ length }, (_, i) => {
-    const fault = { ...drawFault(draw), afterOnNode: true, awaitsRestart: i === length - 1 };
+    const fault = { ...drawOnTarget(draw), afterOnNode: true, awaitsRestart: i === length - 1 };
     if (i === 0) return fault;
     return { ...fault, waitNs: Math.round(failoverNs * random.pick(WAITS)) };
   });
@@ -123,7 +106,7 @@ function drawUnsyncedRecovery(draw: Draw): Fault[] | undefined {
   const steps = ['kill', 'power'].map((name) => draw.choices.filter(({ kind }) => kind === name));
   if (steps.some((choices) => choices.length === 0)) return undefined;
   return steps.map((choices, i) => ({
-    ...drawFault({ ...draw, choices }),
+    ...drawOnTarget({ ...draw, choices }),
     afterOnNode: true,
     awaitsRestart: i > 0,
     waitNs: WAIT_FAILOVERS * draw.failoverNs,
@@ -139,7 +122,7 @@ function drawElection(draw: Draw): Fault[] | undefined {
   );
   if (!hasLeader || nodes.length < 3 || choices.length === 0) return undefined;
   const drawOnLeader = (): Fault => ({
-    ...drawFault({ ...draw, choices }),
+    ...drawOnTarget({ ...draw, choices }),
     nodes: 'leader',
     links: [],
   });
@@ -152,22 +135,12 @@ function drawElection(draw: Draw): Fault[] | undefined {
 }
 
 /** Draws a fault of the target that follows a successful update, which the target may still be processing. */
-function drawFault(draw: Draw): Fault {
-  const { random, choices, nodes, target, failoverNs, triggers, durable, external } = draw;
+function drawOnTarget(draw: Draw): Fault {
+  const { random, choices, target, failoverNs, triggers } = draw;
   const { kind, shapes } = random.pick(
     KINDS_BY_WEIGHT.flatMap((each) => choices.filter((choice) => choice.kind === each)),
   );
-  const shape = { kind, shape: random.pick(shapes) };
-  const drawn = getSelector(shape, external)?.(random, nodes) as Selection;
-  // A long fault leaves the node with much to catch up on, and a brief crash ends before the others have noticed it.
-  const isBrief = killsNodes(shape) && random.chance(3, 4);
-  const forNs = Math.round(
-    (failoverNs * (isBrief ? random.between(1, 15) : random.between(100, 150))) / 100,
-  );
-  const params = {
-    ...drawn.params,
-    ...(durable && 'survivors' in drawn.params && { survivors: 0 }),
-  };
+  const fault = drawFault(random, { kind, shape: random.pick(shapes) }, STYLE, draw);
   const trigger = triggers.length > 0 && { after: random.pick(triggers), waitNs: failoverNs };
-  return retarget({ ...shape, ...drawn, ...trigger, id: 0, atNs: 0, forNs, params }, target);
+  return retarget({ ...fault, ...trigger }, target);
 }
