@@ -5,16 +5,12 @@ import { pathToFileURL } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { random } from '../../src/base/random.ts';
 import { FAULT_KINDS, type FaultKind, type Nemesis } from '../../src/nemesis/fault.ts';
-import { buildSchedule } from '../../src/nemesis/schedules/classic-schedule.case.ts';
-import type { FaultSupport } from '../../src/nemesis/support.ts';
-import { KINDS, shapeNames } from '../../src/nemesis/kinds.ts';
-import { parseNemesis } from '../../src/nemesis/nemesis.ts';
+import { getSelector, KINDS, shapeNames } from '../../src/nemesis/kinds.ts';
 import { findViolation } from '../../src/nemesis/constraints.ts';
 import { readDoc } from './paths.ts';
 
 const page = readDoc('reference/faults.md');
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'];
-const able = Object.fromEntries(FAULT_KINDS.map((kind) => [kind, true])) as FaultSupport;
 
 /** The shapes in the table, whose rows may list several of one kind. */
 const rows = Array.from(page.matchAll(/^\| `([a-z]+):([^|]+) \|.*?\| ?([^|]*)\|$/gm)).flatMap(
@@ -35,13 +31,11 @@ describe('the table of shapes', () => {
   test.each(rows)(
     '$kind:$shape has exactly the documented parameters',
     ({ kind, shape, params }) => {
-      const generated = new Set<string>();
-      for (let seed = 0; seed < 40; seed++) {
-        const mix = parseNemesis([`${kind}:${shape}`]);
-        const options = { durationNs: undefined, intervalNs: undefined };
-        for (const fault of buildSchedule(random(seed), mix, NODES, able, options).faults)
-          for (const name of Object.keys(fault.params)) generated.add(name);
-      }
+      const select = getSelector({ kind, shape }, false);
+      const generated = new Set<string>(KINDS[kind].usesRandomness ? ['seed'] : []);
+      for (let seed = 0; seed < 40; seed++)
+        for (const name of Object.keys(select?.(random(seed), NODES)?.params ?? {}))
+          generated.add(name);
       expect([...generated].sort()).toEqual([...params].sort());
     },
   );

@@ -58,7 +58,7 @@ const RUN = {
   errors:
     'The most frequent errors that the clients got, including those of their attempts to connect. Faults cause errors in correct systems too.',
   episodes:
-    'The periods after the handovers in which random faults hit a busy system, and whether one of them removed a leader.',
+    'The periods in which random faults hit a busy system, and whether one of them removed a leader.',
   exact: 'Whether a replay of a run with --exact was identical, and the command that replays it.',
   executable: "The path and the checksum of the server's executable.",
   faults:

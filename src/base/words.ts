@@ -209,8 +209,8 @@ greedy
 The search that first tries a custom model. It finds an order for most valid histories in a few steps per operation, and leaves the others to the frontier search.
 checker      310 ms, greedy 5000 keys
 
-handover, handovers, classic
-A partition that lasts only until the connected majority has served an update and a read. The next one then cuts off other nodes, without healing the network in between. A default run consists of handovers, because most replication bugs need several changes of leader while the logs differ. With --nemesis classic, faults instead have planned durations and gaps, and two of them sometimes overlap.
+handover, handovers
+A partition that lasts only until the connected majority has served an update and a read. The next one then cuts off other nodes, without healing the network in between. A run begins with handovers, because most replication bugs need several changes of leader while the logs differ. Episodes of random faults follow them.
 handovers    9 to a new majority that then served an update and a read
 
 heal
@@ -570,7 +570,7 @@ The time that an application may take to finish its background work or to recove
 settle: '90s'
 
 shape, one, minority, majority, rolling, leader, halves
-The variant of a fault, written after its kind. A shape usually selects the affected nodes: one, a minority, a majority, the leader, or each node in turn (rolling). For a partition, it selects the links to cut. If you omit the shape, each fault gets a random one. The shape of an application's request is the request without its parameters, such as GET ?.
+The variant of a fault, written after its kind. A shape usually selects the affected nodes: one, a minority, a majority, the leader, or each node in turn (rolling). For a partition, it selects the links to cut. If you omit the shape, the run draws from those that the system tolerates. The shape of an application's request is the request without its parameters, such as GET ?.
 hermes fuzz --nemesis partition:halves,kill:one
 
 shard, shards
@@ -632,7 +632,7 @@ A possible failure that is not confirmed. In the run of a test file, it is a key
 ? suspect: "every job runs" is false for key 7, whose state has stopped changing
 
 sweep, sweeps
-This term has two meanings. In --nemesis, sweep is a schedule that injects every shape of fault that the system promises to tolerate, in turn and without overlap. In the Hermes protocol, a sweep is a view change that keeps all members and frees the records of deleted keys. It increments the epoch, and writes wait briefly for it.
+This term has two meanings. In --nemesis, sweep is a preset whose episodes inject every shape of fault that the system promises to tolerate, in turn and without overlap. In the Hermes protocol, a sweep is a view change that keeps all members and frees the records of deleted keys. It increments the epoch, and writes wait briefly for it.
 hermes fuzz --nemesis sweep
 redis-cli -p 7101 info | grep sweeps
 

@@ -1,4 +1,4 @@
-/** Draws the phases of a run above the faults that the planner schedules with each strategy. */
+/** Draws the phases of a run above the faults that the planner draws for each preset. */
 import type { Fault } from '../../../src/nemesis/fault.ts';
 import { makePlan } from '../../../src/runner/plan/make-plan.ts';
 import type { PlanRequest } from '../../../src/runner/plan/plan-request.ts';
@@ -6,9 +6,7 @@ import { prepareTest } from '../../../src/extensions/extensions.ts';
 import { drawBox, drawLabel, drawLine, drawPicture, type Label, type Rectangle } from './svg.ts';
 
 const SECONDS = 8;
-/** With this seed, the fitted schedule consists of sequences, as it always does on real nodes. */
-const SEED = 4;
-const STRATEGIES = ['classic', 'sweep', 'combined', 'fitted'];
+const PRESETS = ['classic', 'sweep', 'combined', 'fitted'];
 const COLORS: Readonly<Record<string, string>> = { partition: 'blue', pause: 'amber', kill: 'red' };
 
 /** The horizontal extent of the workload, which is the only phase that is drawn to scale. */
@@ -18,30 +16,36 @@ const LANE_HEIGHT = 52;
 const BAR_HEIGHT = 18;
 const CHARACTER_WIDTH = 7;
 /** The last lane has three rows, because its faults overlap. */
-const BOTTOM = TOP + STRATEGIES.length * LANE_HEIGHT + 8;
+const BOTTOM = TOP + PRESETS.length * LANE_HEIGHT + 8;
 
 export async function drawTimeline(): Promise<string> {
-  const schedules = await Promise.all(STRATEGIES.map(planFaults));
-  const title = 'The phases of a run, and the faults of four schedules';
+  const schedules = await Promise.all(PRESETS.map(planFaults));
+  const title = 'The phases of a run, and the episodes of four presets';
   return drawPicture({ title, width: 880, height: BOTTOM + 44 }, [
     ...drawPhases(),
     ...drawAxis(),
-    ...schedules.flatMap((faults, i) => drawLane(STRATEGIES[i] ?? '', faults, i)),
+    ...schedules.flatMap((faults, i) => drawLane(PRESETS[i] ?? '', faults, i)),
     ...drawLegend(),
   ]);
 }
 
-async function planFaults(strategy: string): Promise<readonly Fault[]> {
+async function planFaults(preset: string): Promise<readonly Fault[]> {
   const kinds = Object.keys(COLORS);
   const request: PlanRequest = {
     runtime: 'sim',
     protocol: 'raft',
     nodes: 3,
     timeLimitS: SECONDS,
-    nemesis: [strategy, ...kinds],
+    nemesis: [preset, ...kinds],
   };
   const { context } = await prepareTest(request);
-  return makePlan(request, SEED, context).faults;
+  // The example of `fitted` must show overlap, and no fault that waits for a message, which has no planned time.
+  for (let seed = 1; ; seed++) {
+    const { faults } = makePlan(request, seed, context);
+    const overlaps = faults.some(({ sequence }) => sequence !== faults[0]?.sequence);
+    if (preset === 'fitted' && !overlaps) continue;
+    if (faults.every(({ onMessage }) => onMessage === undefined)) return faults;
+  }
 }
 
 function drawPhases(): string[] {
@@ -80,7 +84,7 @@ function drawAxis(): string[] {
 }
 
 /** Draws each fault in the first row of the lane that is free when it starts. */
-function drawLane(strategy: string, faults: readonly Fault[], index: number): string[] {
+function drawLane(preset: string, faults: readonly Fault[], index: number): string[] {
   const top = TOP + index * LANE_HEIGHT;
   const rowEnds: number[] = [];
   const bars = faults.map(({ kind, atNs, forNs }) => {
@@ -91,7 +95,7 @@ function drawLane(strategy: string, faults: readonly Fault[], index: number): st
     const area = { x: toX(atNs), y: top + row * (BAR_HEIGHT + 2), width, height: BAR_HEIGHT };
     return drawBar(area, kind);
   });
-  return [drawLabel({ x: WORKLOAD.x - 12, y: top + BAR_HEIGHT / 2 }, [strategy, 'end']), ...bars];
+  return [drawLabel({ x: WORKLOAD.x - 12, y: top + BAR_HEIGHT / 2 }, [preset, 'end']), ...bars];
 }
 
 function drawBar(area: Rectangle, kind: string): string {

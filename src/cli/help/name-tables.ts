@@ -74,11 +74,12 @@ function describeFault(name: FaultKind): NameRow {
 
 const SCHEDULES = {
   none: 'no faults',
-  all: 'every supported kind, except those that must be named, such as power',
-  swarm: 'a selection of kinds, shapes and intensities that differs for each seed',
-  fitted: 'overlapping faults that the system promises to tolerate, timed by its failover',
-  sweep: 'the shapes of fitted in turn, without overlap',
-  combined: 'consecutive faults on one node, during its recovery or right after an election',
+  all: 'a plain run with every supported kind, except those that must be named, such as power',
+  swarm: 'episodes with kinds, shapes and intensities that differ for each seed',
+  classic: 'only the episodes, without handovers',
+  sweep: 'episodes of each shape that the system promises to tolerate, without overlap',
+  fitted: 'overlapping episodes that repeat a few of those shapes',
+  combined: 'episodes on one node, during its recovery or right after an election',
   steps:
     "faults at each step: a database's writes, syncs and renames, or an application's requests",
   maintenance: "lets the other faults interrupt the target's maintenance operations",

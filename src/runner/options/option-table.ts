@@ -397,7 +397,7 @@ export const PLAN_OPTIONS = {
     flag: 'concurrency',
     type: QUANTITY,
     group: 'WORKLOAD',
-    help: 'number of clients, such as 5, or 2n for two per node (default: 6n or more during handovers, otherwise 5)',
+    help: 'number of clients, such as 5, or 2n for two per node (default: 6n or more for most runs with faults, otherwise 5)',
     inCompose: true,
   },
   ops: {
@@ -418,7 +418,7 @@ export const PLAN_OPTIONS = {
     flag: 'rate',
     type: QUANTITY,
     group: 'WORKLOAD',
-    help: 'operations per second, or max',
+    help: 'mean operations per second, or max',
     char: 'r',
     inCompose: true,
   },
@@ -462,7 +462,7 @@ export const PLAN_OPTIONS = {
     flag: 'failover',
     type: NUMBER,
     group: 'FAULT',
-    help: 'seconds that the system needs to replace a leader; faults last 1.2 to 2.5 times as long',
+    help: 'seconds that the system needs to replace a leader; most faults last about as long',
     inCompose: true,
   },
   maxOutageS: {
@@ -488,13 +488,13 @@ export const PLAN_OPTIONS = {
     flag: 'adaptive',
     type: BOOLEAN,
     group: 'FAULT',
-    help: 'heal each fault once the system has reacted to it, and end the run after the last one',
+    help: 'heal each fault of an episode once the system has reacted to it, and end the run after the last one',
   },
   membership: {
     flag: 'membership',
     type: BOOLEAN,
     group: 'FAULT',
-    help: 'let the default schedule remove and add members, if the system supports that (default: on)',
+    help: 'let a run with the default faults remove and add members, if the system supports that (default: on)',
     allowNo: true,
   },
   options: {
