@@ -6,6 +6,7 @@ import { prepareTest } from '../../../src/extensions/extensions.ts';
 import { drawBox, drawLabel, drawLine, drawPicture, type Label, type Rectangle } from './svg.ts';
 
 const SECONDS = 8;
+const MAX_SEED = 100;
 const PRESETS = ['classic', 'sweep', 'combined', 'fitted'];
 const COLORS: Readonly<Record<string, string>> = { partition: 'blue', pause: 'amber', kill: 'red' };
 
@@ -40,12 +41,13 @@ async function planFaults(preset: string): Promise<readonly Fault[]> {
   };
   const { context } = await prepareTest(request);
   // The example of `fitted` must show overlap, and no fault that waits for a message, which has no planned time.
-  for (let seed = 1; ; seed++) {
+  for (let seed = 1; seed <= MAX_SEED; seed++) {
     const { faults } = makePlan(request, seed, context);
     const overlaps = faults.some(({ sequence }) => sequence !== faults[0]?.sequence);
     if (preset === 'fitted' && !overlaps) continue;
     if (faults.every(({ onMessage }) => onMessage === undefined)) return faults;
   }
+  throw new Error(`No seed up to ${MAX_SEED} gives an example of ${preset}.`);
 }
 
 function drawPhases(): string[] {

@@ -397,7 +397,7 @@ export const PLAN_OPTIONS = {
     flag: 'concurrency',
     type: QUANTITY,
     group: 'WORKLOAD',
-    help: 'number of clients, such as 5, or 2n for two per node (default: 6n or more for most runs with faults, otherwise 5)',
+    help: 'number of clients, such as 5, or 2n for two per node (default: usually 6n with faults, otherwise 5)',
     inCompose: true,
   },
   ops: {
