@@ -115,7 +115,9 @@ function drawEpisodes(
     random.chance(1, 2) && { after: random.pick(triggers), waitNs: WAIT_FAILOVERS * failoverNs };
   const opening = listOpening(random, shapes, plan.required, options);
   const required = opening.filter(
-    ({ kind, pauses }) => plan.required.includes(kind) && !(pauses && plan.isLimited),
+    ({ kind }, i) =>
+      plan.required.includes(kind) &&
+      (!plan.isLimited || i === opening.findIndex((each) => each.kind === kind)),
   );
   const deck = cycleShapes(random, shapes, opening);
   const drawAction = (isLast: boolean): Action => {

@@ -75,7 +75,7 @@ export function listOpening(
   random: Random,
   shapes: readonly Shape[],
   required: readonly FaultKind[],
-  { needsRejoinTime, variation }: EpisodeOptions,
+  { needsRejoinTime, variation, settleNs }: EpisodeOptions,
 ): Shape[] {
   const opening = [...Map.groupBy(shapes, ({ kind }) => kind).values()].map((same) => {
     const certain = same.filter((each) => !each.pauses && !getShapeSpec(each)?.mayBeIneffective);
@@ -92,6 +92,10 @@ export function listOpening(
   return [
     ...opening.filter(isRanked).sort((a, b) => rank(b) - rank(a)),
     ...shapes.filter(({ pauses }) => pauses),
+    // A fragile system may get only its opening, and no other fault shows that a new node can copy its data.
+    ...shapes.filter(
+      (each) => settleNs !== undefined && each.shape === 'join' && !opening.includes(each),
+    ),
   ];
 }
 

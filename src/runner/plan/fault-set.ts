@@ -27,7 +27,7 @@ export interface FaultSet extends SelectedFaults {
   readonly hasDefaults: boolean;
 }
 
-type Request = Pick<PlanRequest, 'mode' | 'expect'>;
+type Request = Pick<PlanRequest, 'mode' | 'expect' | 'membership'>;
 
 /** The default kinds of faults. Those that the runtime does not support are listed as skipped. */
 export const DEFAULT_NEMESIS = ['partition', 'pause', 'kill', 'disconnect', 'messages'] as const;
@@ -54,8 +54,13 @@ export function selectFaults(
     words === undefined && services?.kubernetes ? { ...choice, asked: false } : choice,
   );
   const skipped = words === undefined ? listUnsupportedDefaults(context, defaults) : [];
+  // The user's own nodes may not come back from a crash of all, and a user who names only partitions expects no crash.
+  const mayCrashAll = ownsNodes(context) && named.some(({ kind }) => kind === 'kill');
+  const mayAdd = ({ kind, shape }: Pick<Fault, 'kind' | 'shape'>): boolean =>
+    mayCrashAll || KINDS[kind].needsDurability?.(shape, false) !== true;
   const choices = named.flatMap((choice): FaultChoice | [] => {
     const { kind, shapesNamed, asked } = choice;
+    if (kind === 'member' && !asked && request.membership === false) return [];
     // A kill would erase the only copy of the data. Unless the subject forbids it, the user may still name it, and gets a warning.
     const isOnlyCopy = kind === 'kill' && isVolatile && nodes.length === 1;
     const reason = asked ? undefined : explainUnnamed(kind, isOnlyCopy, context);
@@ -69,8 +74,7 @@ export function selectFaults(
     const tolerated = listCandidates(kind, context).filter(
       (shape) =>
         explainIntolerance({ kind, shape }, request, context) === undefined &&
-        // The user's own nodes may not come back from a crash of all.
-        (ownsNodes(context) || choice.shapes.includes(shape)),
+        (choice.shapes.includes(shape) || mayAdd({ kind, shape })),
     );
     return { ...choice, shapes: tolerated.length > 0 ? tolerated : listUsual(choice, context) };
   });

@@ -4,7 +4,7 @@ import { given } from '../../base/given.ts';
 import type { NodeName, OpName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import { regionTimeScale } from '../../cluster/regions/regions.ts';
-import { type Fault, hasHandovers } from '../../nemesis/fault.ts';
+import { type Fault, findEpisodesNs, hasHandovers } from '../../nemesis/fault.ts';
 import { placeholderNodes } from '../../nemesis/groups.ts';
 import { type FaultChoice, parseNemesis } from '../../nemesis/nemesis.ts';
 import { drawsAllKinds, MAINTENANCE, RANDOM_UPGRADE } from '../../nemesis/presets.ts';
@@ -70,7 +70,9 @@ export function planNemesis(request: PlanRequest, planning: FaultPlanning): Draw
     upgrade,
     maintenance: planMaintenance(words, context),
   });
-  const obstacles = { handovers: first, episodes: second.obstacle, 'disk steps': third };
+  const hasNoTime = handovers && findEpisodesNs(drawn.faults) === undefined;
+  const episodes = second.obstacle ?? (hasNoTime && 'they need a longer --time-limit');
+  const obstacles = { handovers: first, episodes, 'disk steps': third };
   const omitted = Object.entries(obstacles).filter(([, each]) => typeof each === 'string');
   const schedule = {
     ...drawn,
