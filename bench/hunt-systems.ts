@@ -1,7 +1,7 @@
 /**
  * Measures `hermes hunt` on real systems: how many pairs of an effective fault and a checked workload it tests per minute,
- * and how soon it finds the known bugs of NATS 2.9.10, etcd 3.4.23 and ZooKeeper 3.8.0. It exits with 1 if a hunt reports
- * any other violation, which is either a false alarm or an unknown bug.
+ * how often the leader of a cluster changes, and how soon it finds the known bugs of NATS 2.9.10, etcd 3.4.23 and
+ * ZooKeeper 3.8.0. It exits with 1 if a hunt reports any other violation, which is either a false alarm or an unknown bug.
  *
  *   --only nats,etcd   the systems                                    (default: nats,patroni,etcd,zookeeper)
  *   --seeds 1..3       one hunt for each seed, in sequence            (default 1..3)
@@ -68,8 +68,8 @@ const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
       /^disordered-event: a change/,
       /^different-event/,
     ],
-    // docs/reports/etcd-unsynced-log.md describes this panic.
-    others: /^crash: panic: tocommit/,
+    // docs/reports/etcd-unsynced-log.md describes the first panic. The second follows a defragmentation on a full disk.
+    others: /^crash: panic: (?:tocommit|.*nil pointer dereference @ go\.etcd\.io\/bbolt\b)/,
     endsEarly: true,
   },
   // A server with a gap in its log lacks a write, but only the kept run shows whether a kill and a power loss caused the
@@ -142,8 +142,8 @@ function median(values: readonly number[]): number {
 }
 
 const rows = [
-  '| System | Pairs per minute | Until all known bugs are found | Other violations |',
-  '| --- | ---: | ---: | ---: |',
+  '| System | Pairs per minute | Leader changes per minute and cluster | Until all known bugs are found | Other violations |',
+  '| --- | ---: | ---: | ---: | ---: |',
 ];
 for (const name of flags.only.split(',')) {
   const benchmark = BENCHMARKS[name];
@@ -156,6 +156,11 @@ for (const name of flags.only.split(',')) {
     results.map(
       ({ coverage, durationMs }) =>
         ((coverage.exposures ?? coverage.faults.effective) * 60_000) / durationMs,
+    ),
+  );
+  const changes = median(
+    results.map(
+      ({ coverage }) => ((coverage.leaderChanges ?? NaN) * 60_000) / (coverage.clusterMs ?? NaN),
     ),
   );
   const seconds = median(results.map((result) => secondsToFind(benchmark, result)));
@@ -175,6 +180,7 @@ for (const name of flags.only.split(',')) {
     })
     .filter(({ status, signature }) => status !== 'suspect' && !benchmark.others?.test(signature));
   if (others.length > 0) process.exitCode = 1;
-  rows.push(`| ${name} | ${pairs.toFixed(1)} | ${found} | ${others.length} |`);
+  const perCluster = Number.isNaN(changes) ? 'not known' : changes.toFixed(1);
+  rows.push(`| ${name} | ${pairs.toFixed(1)} | ${perCluster} | ${found} | ${others.length} |`);
 }
 console.log(rows.join('\n'));

@@ -2,7 +2,6 @@
 import { joinList } from '../../base/format.ts';
 import { formatKnob } from '../../runner/plan/plan-knobs.ts';
 import type { SearchSpace } from './draw-request.ts';
-import { changesMembers } from './draw-round.ts';
 import { isHeavy } from './heavy-load.ts';
 import type { Coverage, Declaration } from './hunt-result.ts';
 
@@ -35,7 +34,7 @@ function listFaults(space: SearchSpace): Declaration[] {
   if (fixed.nemesis !== undefined) return [];
   const modes = workloads.flatMap((each) => each.modes).filter(({ faults }) => faults.length > 0);
   const kinds = [
-    ...(modes.some((mode) => changesMembers(space, mode)) ? ['member'] : []),
+    ...(modes.some(({ faults }) => faults.includes('member')) ? ['member'] : []),
     ...(steps && modes.some(({ faults }) => faults.includes('power')) ? ['power'] : []),
   ];
   return [

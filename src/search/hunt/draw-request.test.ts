@@ -4,25 +4,28 @@ import { cases } from '../../base/cases.case.ts';
 import { fromKeys } from '../../base/from-keys.ts';
 import { listBugs } from '../../kv/bugs/bug-list.ts';
 import { FINDINGS } from '../../kv/bugs/findings.ts';
+import { hasHandovers } from '../../nemesis/fault.ts';
 import { FAULT_KINDS } from '../../nemesis/kinds.ts';
 import { makePlan } from '../../runner/plan/make-plan.ts';
 import type { PlanContext } from '../../runner/plan/plan-context.ts';
+import { canSteerLoad } from '../../runner/plan/plan-handovers.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import { resolveSubject } from '../../runner/setup/resolve-subject.ts';
 import type { TestSetup } from '../../runner/setup/test-setup.ts';
 import { loadWorkload, TARGETS } from '../../runner/setup/user-modules.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
 import { listKnobs } from '../diagnosis/knobs.ts';
 import { listDeclarations } from './declarations.ts';
 import { drawRequest, type SearchSpace } from './draw-request.ts';
 import {
   drawRound,
   fitFailover,
-  fitPlainRound,
+  fitTimeLimit,
   hasFaults,
-  listFirstRounds,
   type Round,
   withoutDiskFaults,
 } from './draw-round.ts';
+import { listFirstRounds } from './first-rounds.ts';
 import { isHeavy } from './heavy-load.ts';
 import { surveySystem } from './search-space.ts';
 import { createSqlExtension } from '../../extensions/sql/extension.ts';
@@ -49,10 +52,28 @@ async function draw(request: PlanRequest, count: number, more: Partial<PlanConte
   } as Partial<TestSetup> as TestSetup);
   const runs = Array.from({ length: count }, async (_, seed) => {
     const drawn = drawRequest(seed, space);
-    const { value: workload } = await loadWorkload(drawn.workload as string);
-    return { drawn, plan: makePlan(drawn, seed, { ...context, workload }) };
+    return { drawn, plan: await planRun(drawn, seed, context) };
   });
   return { context, space, skipped, runs: await Promise.all(runs) };
+}
+
+async function planRun(request: PlanRequest, seed: number, context: PlanContext): Promise<Plan> {
+  const { value: workload } = await loadWorkload(request.workload as string);
+  return makePlan(request, seed, { ...context, workload });
+}
+
+/** The faults of a round end after at most this long, unless the system fails over slowly. */
+const ROUND_MS = 45_000;
+
+/** The time that a round needs to start its cluster, and for its final reads and its checks. */
+const OVERHEAD_S = 10;
+
+/** Returns the first rounds and some random ones, with the lengths that a hunt allows. */
+function listRounds(space: SearchSpace, count: number): Round[] {
+  const drawn = Array.from({ length: count }, (_, seed) => drawRound(seed, space));
+  return [...listFirstRounds(1, space), ...drawn].map((round) =>
+    fitTimeLimit(round, space, ROUND_MS),
+  );
 }
 
 const shapesOf = (runs: Awaited<ReturnType<typeof draw>>['runs']) =>
@@ -210,10 +231,13 @@ test.each([
   'search/hunt/draw-request',
   'search/hunt/search-space',
   'search/hunt/draw-round',
+  'search/hunt/draw-nemesis',
+  'search/hunt/first-rounds',
   'nemesis/schedules/adaptive-schedule',
   'runner/run/conditions/reactions',
-  'nemesis/schedules/fitted-schedule',
-  'runner/plan/fitted-faults',
+  'nemesis/schedules/episode-schedule',
+  'nemesis/presets',
+  'runner/plan/fault-set',
 ])('%s names no bug, finding or target', (file) => {
   const source = readFileSync(new URL(`../../${file}.ts`, import.meta.url), 'utf8');
   const names = [
@@ -227,15 +251,14 @@ test.each([
 });
 
 describe.each(['etcd', 'postgres', 'nats'])('the rounds of %s', (system) => {
-  test('begin with every workload in every mode without faults', async () => {
+  test('begin with one run of every workload without faults', async () => {
     const { space } = await draw({ system }, 0);
-    const pairs = space.workloads.flatMap(({ name, modes }) =>
-      modes.map((mode) => `${name} ${mode.name} none`),
-    );
-    const runs = listFirstRounds(1, space)
-      .flat()
-      .map(({ workload, mode, nemesis }) => `${workload} ${mode} ${nemesis?.join()}`);
-    expect(runs.slice(0, pairs.length).toSorted()).toEqual(pairs.toSorted());
+    const rounds = listFirstRounds(1, space);
+    const faultless = rounds.filter((round) => !hasFaults(round));
+    expect(rounds.slice(0, faultless.length)).toEqual(faultless);
+    expect(
+      faultless.flatMap((round) => round.map(({ workload = '' }) => workload)).toSorted(),
+    ).toEqual(space.workloads.map(({ name }) => name).toSorted());
   });
 
   test.each([true, false])(
@@ -243,29 +266,33 @@ describe.each(['etcd', 'postgres', 'nats'])('the rounds of %s', (system) => {
     async (isolatesRuns) => {
       const { space } = await draw({ system }, 0);
       const rounds = listFirstRounds(1, { ...space, isolatesRuns });
-      const [plain, opening, third] = rounds.filter(hasFaults).map(([first]) => first);
-      const [{ mode, nodes, args }] = rounds.find((round) => !hasFaults(round)) as Round;
+      const [plain, ...others] = rounds.find(hasFaults) as Round;
+      const [{ mode, nodes }] = rounds.find((round) => !hasFaults(round)) as Round;
       expect(plain).toMatchObject({ system, mode, nodes, workload: 'rmw', knobs: false });
       expect(plain).not.toHaveProperty('nemesis');
-      expect(plain?.args).toEqual(Object.values(space.knobs).flatMap(([first]) => first?.args));
-      expect(hasFaults(rounds[0] as Round)).toBe(!isolatesRuns);
-      expect(opening?.nemesis).toEqual(['sweep', 'kill', 'maintenance']);
-      expect([opening?.mode, opening?.nodes, opening?.args]).toEqual([mode, nodes, args]);
-      expect(third?.nemesis).toEqual(['steps']);
+      expect(plain.args).toEqual(Object.values(space.knobs).flatMap(([first]) => first?.args));
+      expect([others, hasFaults(rounds[0] as Round)]).toEqual([[], !isolatesRuns]);
     },
   );
 
-  test('have distinct workloads, whose commands give the same cluster and faults', async () => {
+  test('have distinct workloads, whose commands give the same cluster and kinds of faults', async () => {
     const { space, context } = await draw({ system }, 0);
-    const drawn = Array.from({ length: 40 }, (_, seed) => drawRound(seed, space));
-    expect(Math.max(...drawn.map(({ length }) => length))).toBeGreaterThan(4);
-    for (const [seed, round] of [...listFirstRounds(1, space), ...drawn].entries()) {
+    const rounds = listRounds(space, 40);
+    expect(Math.max(...rounds.map(({ length }) => length))).toBeGreaterThan(4);
+    for (const [seed, round] of rounds.entries()) {
       const shared = new Set<string>();
       for (const request of round) {
-        const { value: workload } = await loadWorkload(request.workload as string);
-        const plan = makePlan(request, seed, { ...context, workload });
-        const faults = plan.faults.map(({ after: _, ...fault }) => fault);
-        shared.add(JSON.stringify([plan.mode, plan.nodes, plan.args, plan.timeLimitMs, faults]));
+        const plan = await planRun(request, seed, context);
+        shared.add(
+          JSON.stringify([
+            plan.mode,
+            plan.nodes,
+            plan.args,
+            request.timeLimitS,
+            plan.adaptive,
+            request.nemesis,
+          ]),
+        );
         expect(plan.caveat).toBeUndefined();
         expect(round.length > 1 && Boolean(plan.workload.mix['compact'])).toBe(false);
       }
@@ -277,32 +304,117 @@ describe.each(['etcd', 'postgres', 'nats'])('the rounds of %s', (system) => {
       expect([mode, nodes, args]).toEqual([round[0].mode, round[0].nodes, round[0].args]);
     }
   });
+
+  test('spend most of their time on handovers, and at most a tenth without faults', async () => {
+    const { space, context } = await draw({ system }, 0);
+    const seconds = { handovers: 0, others: 0, none: 0 };
+    for (let seed = 0; seed < 150; seed++) {
+      const [first] = fitTimeLimit(drawRound(seed, space), space, ROUND_MS);
+      const { faults } = await planRun(first, seed, context);
+      const kind = hasHandovers(faults) ? 'handovers' : faults.length > 0 ? 'others' : 'none';
+      seconds[kind] += Math.min(ROUND_MS / 1000, first.timeLimitS as number) + OVERHEAD_S;
+    }
+    const total = seconds.handovers + seconds.others + seconds.none;
+    expect(seconds.handovers / total).toBeGreaterThan(0.6);
+    expect(seconds.none / total).toBeGreaterThan(0);
+    expect(seconds.none / total).toBeLessThan(0.1);
+  });
+});
+
+describe.each<PlanRequest>([
+  { system: 'etcd' },
+  { system: 'zookeeper' },
+  { system: 'postgres' },
+  { protocol: 'raft' },
+])('a hunt in %j', (request) => {
+  test.each([1, 2])(
+    'with a failover of %i s reaches every kind of fault in three minutes on two clusters',
+    async (failoverS) => {
+      const { space, context } = await draw({ ...request, failoverS }, 0);
+      const freeS = [0, 0];
+      const kinds = new Set<string>();
+      for (const [seed, [first]] of listRounds(space, 0).entries()) {
+        const startS = Math.min(...freeS);
+        const endS = startS + (first.timeLimitS as number) + OVERHEAD_S;
+        // The second cluster starts only after the first round.
+        if (seed === 0) freeS.fill(endS);
+        freeS[freeS.indexOf(Math.min(...freeS))] = endS;
+        const { faults } = await planRun(first, seed, context);
+        if (endS <= 180) for (const { kind } of faults) kinds.add(kind);
+      }
+      const tolerated = space.workloads[0]?.modes[0]?.faults ?? [];
+      expect(tolerated.length).toBeGreaterThan(6);
+      expect(tolerated.filter((kind) => !kinds.has(kind))).toEqual([]);
+    },
+  );
+});
+
+test.each<[PlanRequest, number[]]>([
+  [{ system: 'etcd' }, [3, 4, 5]],
+  [{ system: 'galera' }, [3, 5]],
+  [{ system: 'mariadb' }, [1]],
+  [{ system: 'etcd', nodes: 5 }, [5]],
+  [{ protocol: 'raft' }, [1, 3, 4, 5]],
+])('a hunt in %j has the sizes %j', async (request, expected) => {
+  const { space } = await draw(request, 0);
+  const sizes = new Set(listRounds(space, 60).map(([{ nodes }]) => nodes));
+  expect(sizes).toEqual(new Set(expected));
+});
+
+test('a steered workload drives the handovers that others share', async () => {
+  const { space, context } = await draw({ system: 'etcd' }, 0);
+  const steered = new Set<boolean>();
+  for (const [seed, [first, ...others]] of listRounds(space, 40).entries()) {
+    const { value: workload } = await loadWorkload(first.workload as string);
+    const { faults } = await planRun(first, seed, context);
+    if (others.length > 0 && hasHandovers(faults))
+      steered.add(canSteerLoad(first, { ...context, workload }));
+  }
+  expect([...steered]).toEqual([true]);
+});
+
+test('a simulated hunt has plain runs, and the workload crud', async () => {
+  const { runs } = await draw({ protocol: 'raft' }, 100, { runtime: 'sim' });
+  const plain = runs.filter(({ plan }) => hasHandovers(plan.faults));
+  expect(plain.length).toBeGreaterThan(2);
+  expect(plain.length).toBeLessThan(50);
+  expect(runs.map(({ drawn }) => drawn.workload)).toContain('crud');
 });
 
 test('the plain round changes the membership within the time of a round', async () => {
   const { space, context } = await draw({ system: 'etcd' }, 0);
   const round = listFirstRounds(1, space).find(hasFaults) as Round;
-  const [request] = fitPlainRound(round, space, 20_000);
+  const [request] = fitTimeLimit(round, space, 20_000);
   const { faults, timeLimitMs } = makePlan(request, 1, context);
   expect(timeLimitMs).toBe(20_000);
   expect(faults.map(({ kind }) => kind)).toContain('member');
   const fixed = { ...space, fixed: { timeLimitS: round[0].timeLimitS } };
-  expect(fitPlainRound(round, fixed, 20_000)).toEqual(round);
+  expect(fitTimeLimit(round, fixed, 20_000)).toEqual(round);
 });
 
-test('without partitions, the first rounds with faults still have the knobs and change the membership', async () => {
+test.each<[PlanRequest, string, boolean]>([
+  [{}, 'netns', true],
+  [{ membership: false }, 'netns', false],
+  [{ cluster: 'mine' }, 'cluster mine', false],
+])('with %j on %s, some round changes the membership: %s', async (flags, runtime, expected) => {
+  const { space, context } = await draw({ system: 'etcd', ...flags }, 0, { runtime });
+  const plans = await Promise.all(
+    listRounds(space, 40).map(([first], seed) => planRun(first, seed, context)),
+  );
+  expect(plans.some(({ faults }) => faults.some(({ kind }) => kind === 'member'))).toBe(expected);
+});
+
+test('without partitions, the first rounds still have the knobs and change the membership', async () => {
   const capabilities = fromKeys(FAULT_KINDS, (kind) => kind !== 'partition' || 'not supported');
-  const listFirsts = async (flags: PlanRequest) => {
-    const { space } = await draw({ system: 'etcd', ...flags }, 0, { capabilities });
-    return listFirstRounds(1, space)
-      .filter(hasFaults)
-      .map(([first]) => first);
-  };
-  const [opening, second] = await listFirsts({});
-  expect(opening?.args).toContain('--snapshot-count=1');
-  expect(second?.nemesis).toEqual(['sweep', 'member']);
-  const withoutChanges = await listFirsts({ membership: false });
-  expect(withoutChanges.flatMap(({ nemesis }) => nemesis)).not.toContain('member');
+  const { space } = await draw({ system: 'etcd' }, 0, { capabilities });
+  const [plain, second] = listFirstRounds(1, space)
+    .filter(hasFaults)
+    .map(([first]) => first);
+  expect(plain).toMatchObject({
+    nemesis: ['kill', 'pause'],
+    args: expect.arrayContaining(['--snapshot-count=1']),
+  });
+  expect(second?.nemesis).toContain('member');
 });
 
 test.each<[PlanRequest, string[]]>([
@@ -328,10 +440,13 @@ test.each(TARGETS)('the first rounds of %s use each knob, mode and workload', as
   expect(names.filter((name) => !used.has(name))).toEqual([]);
 });
 
-test('a hunt with named kinds starts with their handovers, and then draws all their shapes', async () => {
-  const { space, runs } = await draw({ system: 'etcd', nemesis: ['partition', 'kill'] }, 5);
-  expect(listFirstRounds(1, space)).toMatchObject([[{ nemesis: ['partition', 'kill'] }]]);
-  for (const { drawn } of runs) expect(drawn.nemesis).toEqual(['partition', 'kill', 'classic']);
+test('every round of a hunt with named kinds has their handovers', async () => {
+  const nemesis = ['partition', 'kill'];
+  const { space, context } = await draw({ system: 'etcd', nemesis }, 0);
+  for (const [seed, [first]] of listRounds(space, 10).entries()) {
+    expect(first.nemesis).toEqual(nemesis);
+    expect(hasHandovers((await planRun(first, seed, context)).faults)).toBe(true);
+  }
 });
 
 test.each<PlanRequest>([{}, { nemesis: ['partition,kill'] }])(
@@ -344,32 +459,37 @@ test.each<PlanRequest>([{}, { nemesis: ['partition,kill'] }])(
   },
 );
 
+test('most runs have the knob that shortens the failover, and some have the default', async () => {
+  const { space } = await draw({ system: 'etcd' }, 0);
+  const drawn = Array.from({ length: 200 }, (_, seed) => drawRequest(seed, space));
+  const short = drawn.filter(({ args }) => args?.includes('--election-timeout=500'));
+  expect(short.length).toBeGreaterThan(160);
+  expect(short.length).toBeLessThan(200);
+});
+
 test('--no-knobs keeps the default settings in every round', async () => {
   expect((await draw({ system: 'etcd', knobs: false }, 0)).space.knobs).toEqual({});
 });
 
-test('the first faults use the extreme knobs, repeat crashes and follow store-wide operations', async () => {
-  const { space, context } = await draw({ system: 'etcd', args: ['--snapshot-count=77'] }, 0);
+test('the first rounds follow store-wide operations, and repeat crashes with and without knobs', async () => {
+  const args = ['--snapshot-count=77'];
+  const { space, context } = await draw({ system: 'etcd', args }, 0);
   const firsts = listFirstRounds(1, space)
-    .map(([first]) => first)
-    .filter(({ nemesis }) => nemesis?.[0] !== 'none')
-    .slice(2);
-  expect(firsts.shift()).toMatchObject({ nemesis: ['steps'], args: ['--snapshot-count=77'] });
-  expect(firsts.shift()).toMatchObject({ nemesis: ['sweep', 'kill'], valueBytes: 100_000 });
-  expect(firsts.pop()).toMatchObject({ nemesis: ['sweep', 'member'] });
-  expect(firsts.pop()).toMatchObject({
-    nemesis: ['combined', 'kill', 'power', 'disk:slow'],
-    args: ['--snapshot-count=77'],
-  });
-  for (const { args } of firsts) {
-    expect(args).toContain('--experimental-compaction-batch-limit=1');
-    expect(args?.filter((arg) => arg.includes('snapshot'))).toEqual(['--snapshot-count=77']);
-  }
-  expect(firsts.map(({ nemesis }) => nemesis?.join())).toContain('combined,kill,power,disk:slow');
-  const { value: workload } = await loadWorkload('watch');
-  const { faults } = makePlan(firsts.at(-1) as PlanRequest, 1, { ...context, workload });
-  expect(new Set(faults.map(({ kind, after, waitNs }) => `${kind} ${after} ${waitNs}`))).toEqual(
-    new Set(['kill compact 4500000000']),
+    .filter(hasFaults)
+    .map(([first]) => first);
+  const extreme = [...Object.values(space.knobs).flatMap(([first]) => first?.args ?? []), ...args];
+  const crashes = ['combined', 'kill', 'power', 'disk:slow'];
+  expect(firsts.slice(1)).toMatchObject([
+    { nemesis: [...(space.workloads[0]?.modes[0]?.faults ?? []), 'maintenance'], args: extreme },
+    { nemesis: ['sweep', 'kill'], nemesisAfter: 'compact', args: extreme },
+    { nemesis: ['steps'], args },
+    { nemesis: crashes, args },
+    { nemesis: crashes, args: extreme },
+    { valueBytes: 100_000, args },
+  ]);
+  const { faults } = await planRun(firsts[2] as PlanRequest, 1, context);
+  expect(new Set(faults.map(({ kind, after }) => `${kind} ${after}`))).toEqual(
+    new Set(['kill compact']),
   );
 });
 
@@ -437,16 +557,10 @@ test.each([
 });
 
 describe('heavy rounds', () => {
-  const listRounds = (space: SearchSpace): Round[] => [
-    ...listFirstRounds(1, space),
-    ...Array.from({ length: 20 }, (_, seed) => drawRound(seed, space)),
-  ];
-
   test.each(TARGETS)('of %s are bounded, and have no caveat', async (system) => {
     const { space, context } = await draw({ system, valueBytes: 200_000 }, 0);
-    for (const [seed, round] of listRounds(space).entries()) {
-      const { value: workload } = await loadWorkload(round[0].workload as string);
-      const plan = makePlan(round[0], seed, { ...context, workload });
+    for (const [seed, round] of listRounds(space, 20).entries()) {
+      const plan = await planRun(round[0], seed, context);
       const { payloads, txnLength = 1 } = plan.workload;
       expect([round.length, payloads?.bytes, plan.caveat]).toEqual([1, 200_000, undefined]);
       expect(plan.ops * txnLength * 200_000).toBeLessThanOrEqual(300e6);
@@ -463,13 +577,15 @@ describe('heavy rounds', () => {
     [{ rate: 'max' }, 'netns', false],
   ])('with %j on %s: %s', async (flags, runtime, expected) => {
     const { space } = await draw({ system: 'etcd', ...flags }, 0, { runtime });
-    expect(listRounds(space).flat().some(isHeavy)).toBe(expected);
+    expect(listRounds(space, 20).flat().some(isHeavy)).toBe(expected);
   });
 
   test('do not fill a running store with many values of a moderate size', async () => {
     const flags = { system: 'etcd', address: 'db:2379', valueBytes: 2000 };
     const { space } = await draw(flags, 0, { runtime: 'address db:2379' });
-    const sizes = listRounds(space).flatMap((round) => round.map((each) => each.valueBytes ?? 0));
+    const sizes = listRounds(space, 20).flatMap((round) =>
+      round.map((each) => each.valueBytes ?? 0),
+    );
     expect(new Set(sizes)).toEqual(new Set([0]));
   });
 });

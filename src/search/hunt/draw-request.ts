@@ -7,6 +7,14 @@ import { given } from '../../base/given.ts';
 import { type Random, random } from '../../base/random.ts';
 import { applyKnobs, drawKnobs, type Knobs } from '../../runner/plan/plan-knobs.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
+import type { KnobSetting } from '../../runner/plan/subject.ts';
+import {
+  DISK_STEPS,
+  drawNemesis,
+  EPISODE_PRESETS,
+  hasHandovers,
+  namesAny,
+} from './draw-nemesis.ts';
 import { drawSuiteRequest } from './draw-suite.ts';
 import { drawTestRequest, type TestSpace } from './draw-test.ts';
 
@@ -18,12 +26,14 @@ export interface SearchSpace {
   /** Whether one log orders the updates of all keys. */
   readonly sharedLog: boolean;
   readonly failoverMs: number;
+  /** Whether a plain `hermes fuzz` with the hunt's flags has handovers. */
+  readonly hasHandovers: boolean;
   /** The workload of a plain `hermes fuzz` with the hunt's flags. */
   readonly plainWorkload?: string;
   /** Whether runs may share a cluster, unless they invoke one of the `storeWide` operations. */
   readonly isolatesRuns: boolean;
   readonly storeWide: readonly string[];
-  /** The cluster sizes to draw from, with repetitions for weight. It is empty if hermes does not choose the size. */
+  /** The cluster sizes to draw from, with the usual one first and repetitions for weight. It is empty if hermes does not choose the size. */
   readonly nodeCounts: readonly number[];
   readonly workloads: readonly WorkloadChoice[];
   readonly knobs: Knobs;
@@ -47,6 +57,8 @@ export interface WorkloadChoice {
   readonly mix: Readonly<Record<string, number>>;
   readonly transactional: boolean;
   readonly supportsPayloads?: boolean;
+  /** Whether the load of the handovers may choose between its reads and updates. */
+  readonly isSteerable?: boolean;
   /** The modes whose guarantees the workload can check. A mode without a name needs no `--mode`. */
   readonly modes: readonly ModeChoice[];
 }
@@ -58,75 +70,109 @@ export interface ModeChoice {
   readonly faults: readonly string[];
 }
 
-/**
- * The range of a run's duration in failovers, its mean rates in operations per second if they are steady or come in
- * bursts, the share of runs with bursts, its clients per node and its keys.
- */
-const LOADS = {
+/** The clients per node and the keys of a run. */
+const SIZES = {
+  simulated: { clients: [1, 2, 4, 4, 8, 8, 16, 16], keys: [1, 2, 4, 10, 30] },
+  // Clients of one node may have different roles, and idle ones cost a real system nothing.
+  real: { clients: [4, 6, 8], keys: [1, 1, 2, 4, 10, 30] },
+} as const;
+
+/** The range of a run's duration in failovers, and its mean rates in operations per second. */
+interface Load {
+  readonly failovers: readonly [number, number];
+  readonly rates: readonly number[];
+}
+
+const LOADS: Readonly<Record<'simulated' | 'real', Record<'handovers' | 'others', Load>>> = {
   // A simulated run costs in proportion to its operations and its duration, so many short ones find more.
   simulated: {
-    failovers: [4, 6],
-    steady: [20, 50],
-    bursts: [50, 100],
-    burstThirds: 1,
-    clients: [1, 2, 4, 4, 8, 8, 16, 16],
-    keys: [1, 2, 4, 10, 30],
+    handovers: { failovers: [12, 20], rates: [50, 100] },
+    others: { failovers: [4, 6], rates: [20, 50] },
   },
-  // Clients of one node may have different roles, and idle ones cost a real system nothing.
+  // A higher rate would leave processor time for fewer clusters.
   real: {
-    failovers: [6, 10],
-    steady: [20, 40, 80],
-    bursts: [20, 40, 80],
-    burstThirds: 2,
-    clients: [2, 4, 8],
-    keys: [1, 1, 2, 4, 10, 30],
+    handovers: { failovers: [20, 28], rates: [80, 160] },
+    others: { failovers: [6, 10], rates: [40, 80] },
   },
-} as const;
+};
+const SIMULATED_BURST_RATES: readonly number[] = [50, 100];
 
 /** A run sets few, half or all of the knobs. */
 const KNOB_QUARTERS: readonly number[] = [1, 2, 4, 4];
-
 /** In a shorter round, the clients of several workloads spend most of their time connecting. */
-export const MIN_ROUND_S = 15;
+const MIN_SHARED_ROUND_S = 15;
+/** A system that fails over faster than this gains nothing from adaptive faults. */
+const MIN_ADAPTIVE_FAILOVER_MS = 1000;
 
 /** Returns the flags of the run with this seed. It is a pure function. */
 export function drawRequest(seed: number, space: SearchSpace): PlanRequest {
   const source = random(seed).split('hunt');
-  const { fixed } = space;
+  const { fixed, simulated } = space;
   if (space.suiteFaults !== undefined) return drawSuiteRequest(source, fixed, space.suiteFaults);
   if (space.test !== undefined) return drawTestRequest(source, fixed, space.test);
   const workload = drawWorkload(source.split('workload'), space.workloads);
-  const mode = drawMode(source.split('mode'), workload.modes, space.simulated);
-  const settings = applyKnobs(drawKnobs(source.split('knobs'), space.knobs, KNOB_QUARTERS), fixed);
-  // Some bugs need contention rather than faults, and a run without faults is short.
-  const hasFaults =
-    fixed.nemesis === undefined
-      ? mode.faults.length > 0 && source.split('faults').chance(15, 16)
-      : !fixed.nemesis.includes('none');
-  const load = space.simulated ? LOADS.simulated : LOADS.real;
-  const canCombine = !space.simulated && mode.faults.includes('kill');
-  const styles = space.simulated
-    ? ['fitted']
-    : ['fitted', 'sweep', canCombine ? 'combined' : 'fitted'];
+  const mode = drawMode(source.split('mode'), workload.modes, simulated);
+  const nemesis = fixed.nemesis ?? drawNemesis(source.split('faults'), space, mode);
+  const mix = fixed.mix ?? drawMix(source.split('mix'), workload.mix);
+  const hasSteps = namesAny(nemesis, DISK_STEPS);
+  const repeatsCrashes = !simulated && (hasSteps || namesAny(nemesis, ['combined']));
+  const settings = configure(drawSettings(source, space, repeatsCrashes), fixed);
+  // No other workload shares the cluster of a store-wide operation, so half of its runs aim their faults at it.
+  const mayAim = fixed.nemesis === undefined && !hasSteps && !nemesis.includes('none');
+  const storeWide = listOperations(mix).find((f) => space.storeWide.includes(f));
+  const { nemesisAfter = mayAim && source.split('aim').chance(1, 2) ? storeWide : undefined } =
+    fixed;
+  const { nodeCounts } = (hasSteps && space.steps) || space;
+  const { clients, keys } = simulated ? SIZES.simulated : SIZES.real;
   const sizes = source.split('sizes');
   const drawn: PlanRequest = {
     mode: mode.name,
-    nodes: space.nodeCounts.length === 0 ? undefined : sizes.pick(space.nodeCounts),
+    nodes: nodeCounts.length === 0 ? undefined : sizes.pick(nodeCounts),
     workload: workload.name,
-    mix: drawMix(source.split('mix'), workload.mix),
-    keys: sizes.pick<number>(load.keys),
+    mix,
+    keys: sizes.pick<number>(keys),
     // A key that is retired early keeps a lost write or a blocked request visible until the end. Without a shared log, each
     // key also runs the protocol on its own, so more keys give more trials.
     opsPerKey: sizes.pick(
-      space.simulated && !space.sharedLog ? [4, 4, 10, 50, 200] : [10, 50, 200],
+      repeatsCrashes
+        ? [2, 4, 4, 10]
+        : simulated && !space.sharedLog
+          ? [4, 4, 10, 50, 200]
+          : [10, 50, 200],
     ),
     maxTxnLength: workload.transactional ? sizes.pick([2, 4, 8]) : undefined,
-    concurrency: `${sizes.pick<number>(load.clients)}n`,
-    ...drawLoad(source.split('load'), space, hasFaults, settings),
-    races: (!space.simulated && source.split('races').chance(1, 2)) || undefined,
-    nemesis: [hasFaults ? source.split('style').pick(styles) : 'none'],
+    concurrency: `${sizes.pick<number>(clients)}n`,
+    ...drawLoad(source.split('load'), space, { ...settings, nemesis, nemesisAfter }),
+    nemesisAfter,
   };
-  return given({ ...drawn, ...given(fixed), ...settings, knobs: false });
+  const words = { nemesis: nemesis.length > 0 ? nemesis : undefined };
+  return given({ ...drawn, ...given(fixed), ...settings, ...words });
+}
+
+function drawSettings(source: Random, space: SearchSpace, repeatsCrashes: boolean): KnobSetting[] {
+  // Frequent snapshots replace what a recovery left unsynced, so half of the repeated crashes have the default settings.
+  const knobs = repeatsCrashes && source.split('defaults').chance(1, 2) ? {} : space.knobs;
+  const drawn = drawKnobs(source.split('knobs'), knobs, KNOB_QUARTERS);
+  // The faults are timed by the failover, so a shorter one gives more of them in the same time.
+  const faster = Object.values(space.knobs)
+    .filter((values) => !values.some((value) => drawn.includes(value)))
+    .flat()
+    .find(({ failoverMs = Infinity }) => failoverMs < space.failoverMs);
+  return faster && source.split('failover').chance(3, 4) ? [...drawn, faster] : drawn;
+}
+
+/** The hunt identifies clusters and the ingredients of recipes by the request, so the plan must add no knobs to it. */
+export function configure(knobs: readonly KnobSetting[], fixed: PlanRequest): PlanRequest {
+  return { ...applyKnobs(knobs, fixed), knobs: false };
+}
+
+/** Returns the operations that a `--mix` names. */
+export function listOperations(mix: string | undefined): string[] {
+  return mix?.split(',').map((entry) => entry.replace(/=.*/, '').trim()) ?? [];
+}
+
+export function canDrawRate({ fixed }: SearchSpace): boolean {
+  return fixed.ops === undefined && fixed.rate === undefined;
 }
 
 /** Draws an operation first, so that one which only a single workload invokes is tested as often as the others. */
@@ -160,23 +206,25 @@ function drawMix(source: Random, mix: WorkloadChoice['mix']): string | undefined
   }
 }
 
-/** Draws the duration and the rate. Without `--rate`, the operations of a run with faults come in bursts. */
+/** Draws the duration and the pace of the load. */
 function drawLoad(
   source: Random,
-  { fixed, simulated, failoverMs, isolatesRuns }: SearchSpace,
-  hasFaults: boolean,
-  { failoverS = failoverMs / 1000 }: PlanRequest,
-): Pick<PlanRequest, 'timeLimitS' | 'ops' | 'rate'> {
-  if (!hasFaults) return { timeLimitS: 5, ops: simulated ? 500 : 5000 };
-  const { failovers, steady, bursts, burstThirds } = simulated ? LOADS.simulated : LOADS.real;
-  const timeLimitS =
-    fixed.timeLimitS ??
-    Math.max(
-      isolatesRuns ? MIN_ROUND_S : 0,
-      Math.ceil(failoverS * source.between(failovers[0], failovers[1])),
-    );
-  if (fixed.rate !== undefined || fixed.ops !== undefined) return { timeLimitS };
-  return source.chance(burstThirds, 3)
-    ? { timeLimitS, ops: source.pick(bursts) * timeLimitS }
-    : { timeLimitS, rate: String(source.pick(steady)) };
+  space: SearchSpace,
+  { nemesis = [], nemesisAfter, failoverS = space.failoverMs / 1000 }: PlanRequest,
+): PlanRequest {
+  const { fixed, simulated, failoverMs, isolatesRuns } = space;
+  const handsOver = hasHandovers(nemesis, space) && nemesisAfter === undefined;
+  // Racing clients cannot also probe the nodes after a handover.
+  const races = (!simulated && source.split('races').chance(1, handsOver ? 4 : 2)) || undefined;
+  if (nemesis.includes('none')) return { timeLimitS: 5, ops: simulated ? 500 : 5000, races };
+  const { failovers, rates } =
+    LOADS[simulated ? 'simulated' : 'real'][handsOver ? 'handovers' : 'others'];
+  const lengthS = Math.ceil(failoverS * source.between(...failovers));
+  const { timeLimitS = Math.max(isolatesRuns ? MIN_SHARED_ROUND_S : 0, lengthS) } = fixed;
+  const isSlow = !simulated && failoverMs > MIN_ADAPTIVE_FAILOVER_MS;
+  const adaptive = (isSlow && namesAny(nemesis, EPISODE_PRESETS)) || undefined;
+  if (!canDrawRate(space)) return { timeLimitS, races, adaptive };
+  if (simulated && source.chance(1, 3))
+    return { timeLimitS, ops: source.pick(SIMULATED_BURST_RATES) * timeLimitS };
+  return { timeLimitS, races, adaptive, rate: String(source.pick(rates)) };
 }

@@ -15,7 +15,7 @@ export function limitToGuests(space: SearchSpace, source: Random): SearchSpace {
     ...space,
     // Concurrent workloads would compete for the guest's only processor.
     isolatesRuns: false,
-    nodeCounts: space.nodeCounts.filter((count) => count >= 3).slice(0, 1),
+    nodeCounts: space.nodeCounts.slice(0, 1),
     knobs: choices.length === 0 ? {} : { settings: choices.map(combine) },
   };
 }

@@ -120,14 +120,15 @@ async function runLoop(
 test('without failures, runs with distinct seeds fill the budget', async () => {
   const { tally, started } = await runLoop([]);
   expect([tally.runs.passed, started.at(-1)?.atS]).toEqual([29, 560]);
+  expect(tally.coverage.clusterMs).toBe(29 * 20_000);
   expect(new Set(started.map(({ task }) => task.kind === 'run' && task.seed)).size).toBe(29);
 });
 
 test('a system that starts slowly gets faults between its first rounds without them', async () => {
   const workloads = ['a', 'b', 'c'].map((name) => ({ ...WORKLOAD, name }));
-  const { started } = await runLoop([], { workloads });
+  const { started } = await runLoop([], { workloads, space: { plainWorkload: 'a' } });
   const styles = started.map(({ task }) => task.kind === 'run' && task.requests[0].nemesis?.[0]);
-  expect(styles.slice(0, 5)).toEqual(['sweep', 'none', 'sweep', 'none', 'none']);
+  expect(styles.slice(0, 5)).toEqual(['kill', 'none', 'sweep', 'none', 'none']);
 });
 
 test.each([
@@ -169,7 +170,7 @@ test('trials start after the first failure, get as much time as the search, and 
 });
 
 test.each([
-  [8, /^r{10}t/],
+  [8, /^r{9}t/],
   [40, /^r{21}t+$/],
 ])(
   'with %i workloads, trials wait for the first rounds or for the last part of the budget',

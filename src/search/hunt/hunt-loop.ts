@@ -13,12 +13,12 @@ import type { SearchSpace } from './draw-request.ts';
 import {
   drawRound,
   fitFailover,
-  fitPlainRound,
+  fitTimeLimit,
   hasFaults,
-  listFirstRounds,
   type Round,
   withoutDiskFaults,
 } from './draw-round.ts';
+import { listFirstRounds } from './first-rounds.ts';
 import { isHeavy } from './heavy-load.ts';
 import type { ActiveTask, Example, FailureGroup } from './hunt-result.ts';
 import {
@@ -264,7 +264,7 @@ export class HuntLoop {
     const { request: previous, rounds = 0 } = this.#warm ?? {};
     this.#warm = undefined;
     const first = this.#takeFirstRound(limitMs);
-    const drawn = first ?? drawRound(seed, space, previous);
+    const drawn = first ?? fitTimeLimit(drawRound(seed, space, previous), space, limitMs);
     // Whether an image that is built declares a volume is known only once it runs.
     const hasNoDisks = this.#powerLosses.length >= 2 && !this.#powerLosses.includes(true);
     if (hasNoDisks)
@@ -286,7 +286,7 @@ export class HuntLoop {
   #takeFirstRound(limitMs: number): Round | undefined {
     const index = this.#faultlessLeadMs > 0 ? this.#firstRounds.findIndex(hasFaults) : 0;
     const [planned] = this.#firstRounds.splice(Math.max(0, index), 1);
-    const round = planned && fitPlainRound(planned, this.#options.space, limitMs);
+    const round = planned && fitTimeLimit(planned, this.#options.space, limitMs);
     if (round && hasFaults(round)) this.#faultlessLeadMs -= (round[0].timeLimitS ?? 0) * 1000;
     return round;
   }
@@ -354,6 +354,8 @@ export class HuntLoop {
     if (failoverMs !== undefined && space.fixed.failoverS === undefined)
       this.#options = { ...this.#options, space: { ...space, failoverMs } };
     const endMs = this.elapsedMs;
+    const clusterMs = (this.tally.coverage.clusterMs ?? 0) + endMs - startMs;
+    this.tally = { ...this.tally, coverage: { ...this.tally.coverage, clusterMs } };
     this.#countErrors(outcome, startMs, endMs);
     // The settings that a hunt draws affect neither the start of a test's system nor its preflight.
     this.#hasFinalWaste ||=

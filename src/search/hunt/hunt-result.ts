@@ -164,6 +164,8 @@ export interface Coverage {
   readonly minRuns?: number;
   /** The number of leader or view changes, or null if the system reports neither. */
   readonly leaderChanges: number | null;
+  /** The sum of the durations of the finished rounds, including the wasted ones. */
+  readonly clusterMs?: number;
   /** For each assertion and command of a test suite, the number of runs that reached or completed it. */
   readonly reached?: Readonly<Record<string, number>>;
   /** What the schedules of an application's steps covered and left out, as lines. */

@@ -138,6 +138,7 @@ function addCoverage(a: Coverage, b: Coverage): Coverage {
     exposures: (a.exposures ?? 0) + (b.exposures ?? 0),
     races: (a.races ?? 0) + (b.races ?? 0),
     ...given({
+      clusterMs: (a.clusterMs ?? b.clusterMs) && (a.clusterMs ?? 0) + (b.clusterMs ?? 0),
       needsFaults: a.needsFaults ?? b.needsFaults,
       namedFaults: a.namedFaults ?? b.namedFaults,
       unsupportedFaults: a.unsupportedFaults ?? b.unsupportedFaults,

@@ -41,7 +41,12 @@ function writeTarget(defect: string, members: object): string {
   return file;
 }
 
-async function perform(system: string, workloads: string[], flags: PlanRequest = {}) {
+async function perform(
+  system: string,
+  workloads: string[],
+  flags: PlanRequest = {},
+  ofOthers: PlanRequest = {},
+) {
   const request = {
     system,
     runtime: 'process',
@@ -51,8 +56,8 @@ async function perform(system: string, workloads: string[], flags: PlanRequest =
     nemesis: ['none'],
     ...flags,
   };
-  const runs = workloads.map(async (workload) => ({
-    setup: await prepareTest({ ...request, workload }),
+  const runs = workloads.map(async (workload, i) => ({
+    setup: await prepareTest({ ...request, ...(i > 0 && ofOthers), workload }),
     directory: await createRunIn(store, { seed: 1, startedAt: new Date() }),
   }));
   const { signal } = new AbortController();
@@ -79,6 +84,18 @@ test('runs share one fault and then the cluster, but no data', async () => {
   expect(log.match(/^listening/gim)).toHaveLength(2);
   await perform(target, ['set'], { args: ['another setting'] });
   expect(rounds.wasShared).toBe(false);
+});
+
+test('the plan of every run has the faults of the first', async () => {
+  const target = writeTarget('none', DURABLE);
+  const results = await perform(target, ['register', 'set'], KILL, { nemesis: ['none'] });
+  for (const {
+    plan,
+    results: { again },
+  } of results) {
+    expect(plan.faults).toMatchObject([{ kind: 'kill' }]);
+    expect(again).toMatch(/^hermes fuzz /);
+  }
 });
 
 test('a run with a store-wide operation starts on a new cluster', async () => {

@@ -162,7 +162,7 @@ async function runTogether(
     };
     const logPatterns = i === 0 ? options.logPatterns : undefined;
     return fuzzRun(
-      { ...setup, open },
+      { ...(i === 0 ? setup : withFaults(setup, faults)), open },
       options.seed,
       { ...options, directory, logPatterns, shared },
       {},
@@ -183,6 +183,13 @@ async function runTogether(
 
 function planRun({ request, context }: TestSetup, { plan, seed }: RoundOptions): Plan {
   return plan ?? makePlan(request, seed, context);
+}
+
+/** The handovers depend on the workload, and the replay or the recipe of any run needs those that were injected. */
+function withFaults(setup: TestSetup, faults: Plan['faults']): TestSetup {
+  const { context } = setup;
+  const amendPlan = (plan: Plan): Plan => ({ ...plan, faults });
+  return { ...setup, context: { ...context, extensions: [...context.extensions, { amendPlan }] } };
 }
 
 /** Applies the groups, the quorum and the failover time that were observed when the cluster started. */

@@ -2,16 +2,22 @@
 import type { Mode } from '../../base/mode.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { Workload } from '../../runner/clients/workload.ts';
+import { hasHandovers } from '../../nemesis/fault.ts';
 import { placeholderNodes } from '../../nemesis/groups.ts';
 import { selectToleratedFaults } from '../../runner/plan/fault-set.ts';
 import { makePlan } from '../../runner/plan/make-plan.ts';
 import { planMode } from '../../runner/plan/plan-checks.ts';
 import { planNodes } from '../../runner/plan/plan-cluster.ts';
-import { declaresDurability, type PlanContext } from '../../runner/plan/plan-context.ts';
+import {
+  declaresDurability,
+  hasDynamicQuorum,
+  type PlanContext,
+} from '../../runner/plan/plan-context.ts';
 import { oweUnsupportedPartition } from '../../runner/plan/plan-faults.ts';
 import type { OwedFault } from '../../runner/obligations/owed-faults.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { planTimeUnit } from '../../runner/plan/plan-failover.ts';
+import { canSteerLoad } from '../../runner/plan/plan-handovers.ts';
 import { listMaintenance } from '../../runner/plan/plan-nemesis.ts';
 import { explainNoPayloads } from '../../runner/plan/plan-payloads.ts';
 import { isAlreadyRunning, type PlanRequest } from '../../runner/plan/plan-request.ts';
@@ -57,8 +63,7 @@ export async function surveySystem(setup: TestSetup, budgetMs?: number): Promise
     ...limitValueSize(setup.request, context, skipped),
     workload: named ?? ((checkers ?? model) && context.workload.name),
   };
-  const isConfigurable =
-    request.address === undefined && request.cluster === undefined && request.compose === undefined;
+  const isConfigurable = choosesCluster(request);
   // On the user's server, a SQL file runs at that server's default level, which the name of a mode would override.
   const usesServerLevel = !isConfigurable && request.mode === undefined && isSqlFile(named);
   const candidates = selectModes(request, context, isConfigurable, skipped)
@@ -74,6 +79,7 @@ export async function surveySystem(setup: TestSetup, budgetMs?: number): Promise
       skipped.push({ what: `mode ${choice.name}`, reason: 'it promises nothing under faults' });
     else if (request.nemesis === undefined) skipped.push(...choice.skipped);
   const workloads: WorkloadChoice[] = [];
+  let plain: Plan | undefined;
   for (const name of request.workload === undefined ? WORKLOADS : [request.workload]) {
     const { value: workload } = await loadWorkload(name, undefined, setup.extensions);
     const { target } = context.subject;
@@ -84,9 +90,14 @@ export async function surveySystem(setup: TestSetup, budgetMs?: number): Promise
     for (const each of modes.filter((mode) => !usable.includes(mode)))
       skipped.push({ what: `mode ${each.name}`, reason: 'it cannot run a SQL file' });
     const choice = surveyWorkload(name, usable, request, { ...context, workload }, skipped);
-    if (choice !== undefined) workloads.push(choice);
+    if (choice === undefined) continue;
+    workloads.push(choice);
+    plain ??= makePlan({ ...request, mode: request.mode ?? choice.modes[0]?.name }, 0, {
+      ...context,
+      workload,
+    });
   }
-  if (workloads.length === 0)
+  if (plain === undefined)
     throw new UserError(
       `no workload can check ${context.system} with these flags.`,
       'Name one with --workload, or remove --mix and --expect.',
@@ -108,6 +119,7 @@ export async function surveySystem(setup: TestSetup, budgetMs?: number): Promise
       simulated: isSimulated(context),
       sharedLog: context.subject.sharedLog === true,
       failoverMs: planTimeUnit(request, context),
+      hasHandovers: hasHandovers(plain.faults),
       isolatesRuns,
       storeWide: context.subject.target.storeWide ?? [],
       nodeCounts,
@@ -138,6 +150,7 @@ function surveyTest(
     simulated: false,
     sharedLog: false,
     failoverMs: planTimeUnit(request, context),
+    hasHandovers: false,
     isolatesRuns: false,
     storeWide: [],
     nodeCounts: [],
@@ -158,15 +171,17 @@ export function listSkippedFaults({ skipped }: Pick<Plan, 'skipped'>): Skipped[]
   return skipped.map(({ kind, reason }) => ({ what: `fault ${kind}`, reason }));
 }
 
-/** Larger clusters cost more, and few bugs need them. Third-party systems may require an odd size. */
-function listNodeCounts({ nemesis }: PlanRequest, context: PlanContext): number[] {
-  const { usualNodes = 3, subject } = context;
-  // Two nodes have no quorum during a partition or a pause, which most simulated runs have from start to end.
+function choosesCluster({ address, cluster, compose }: PlanRequest): boolean {
+  return address === undefined && cluster === undefined && compose === undefined;
+}
+
+/** Larger clusters cost more, and few bugs need them. */
+function listNodeCounts({ mode }: PlanRequest, context: PlanContext): number[] {
+  const { usualNodes = 3 } = context;
   if (isSimulated(context)) return [...Array<number>(16).fill(3), 4, 5, 5];
-  // Many of the faults that a user may name are impossible with two nodes.
-  if (subject.protocol !== undefined)
-    return [...(nemesis ? [] : [2]), 3, 3, 3, 3, 3, 3, 3, 4, 4, 5];
-  return usualNodes === 3 ? [3, 3, 3, 3, 5] : [usualNodes];
+  if (usualNodes !== 3) return [usualNodes];
+  // After an even split, neither half has the quorum, which an operator may have to restore if it follows the membership.
+  return hasDynamicQuorum(mode, context) ? [3, 3, 3, 5] : [3, 3, 3, 4, 5];
 }
 
 function surveySteps(
@@ -261,11 +276,15 @@ function surveyFaults(
     planNodes(request.nodes ?? context.usualNodes ?? 3);
   const faults = selectToleratedFaults({ ...request, mode: mode?.name }, nodes, context);
   const isNamed = context.modes.length > 1 && request.cluster === undefined;
+  // A membership change that does not complete would leave the user's cluster with other members.
+  const changesMembers = request.membership !== false && choosesCluster(request);
   return {
     mode,
     ...(isNamed && mode && { name: mode.name }),
     promises: mode?.promises ?? [],
-    faults: faults.usable.map(({ kind }) => kind),
+    faults: faults.usable
+      .map(({ kind }) => kind)
+      .filter((kind) => kind !== 'member' || changesMembers),
     skipped: listSkippedFaults(faults),
   };
 }
@@ -283,10 +302,13 @@ function surveyWorkload(
   if (
     !isNamed &&
     !(
-      supportsWorkload(isSimulated(context) ? workload : { ...workload, optIn: false }, {
-        ...context.subject.target,
-        operations,
-      }) && fitsFlags(request, context)
+      supportsWorkload(
+        { ...workload, optIn: false },
+        {
+          ...context.subject.target,
+          operations,
+        },
+      ) && fitsFlags(request, context)
     )
   )
     return undefined;
@@ -313,6 +335,7 @@ function surveyWorkload(
     mix,
     transactional,
     supportsPayloads: explainNoPayloads(context) === undefined,
+    isSteerable: canSteerLoad(request, context),
     modes: (modes.length > 0 ? modes : allModes).map(
       ({ mode: _, skipped: __, ...choice }) => choice,
     ),

@@ -1,0 +1,59 @@
+/** Draws the `--nemesis` of a run of a hunt. Most real runs repeat the handovers of a plain run, with other faults. */
+import type { Random } from '../../base/random.ts';
+import { splitNemesis } from '../../nemesis/nemesis.ts';
+import { MAINTENANCE } from '../../nemesis/presets.ts';
+import type { ModeChoice, SearchSpace } from './draw-request.ts';
+
+export type Words = readonly string[];
+
+/** An empty list stands for a request without `--nemesis`, so that it can be fixed like any other value. */
+export const PLAIN: Words = [];
+const NO_FAULTS: Words = ['none'];
+export const DISK_STEPS: Words = ['steps'];
+/** Crashes of one node whose disk is slow, so that each recovery finds unsynced data and is followed by another crash. */
+export const REPEATED_CRASHES: Words = ['combined', 'kill', 'power', 'disk:slow'];
+export const PLAIN_KINDS: Words = ['partition', 'kill', 'pause'];
+/** The presets that have episodes and no handovers. */
+export const EPISODE_PRESETS: Words = ['fitted', 'sweep', 'combined'];
+
+export function drawNemesis(source: Random, space: SearchSpace, mode: ModeChoice): Words {
+  // Some bugs need contention rather than faults. Such runs are the shortest, so their share of the time is even smaller.
+  if (mode.faults.length === 0 || source.chance(1, 16)) return NO_FAULTS;
+  // In the simulator, handovers cost several times as much as a run with episodes.
+  if (source.chance(1, space.simulated ? 8 : 4)) return selectPlain(mode);
+  if (space.simulated) return ['fitted'];
+  const subset = mode.faults.filter((kind) => kind === 'partition' || source.chance(1, 2));
+  const words = [
+    ...(subset.length > 0 ? subset : mode.faults),
+    ...(space.maintenance?.length && source.chance(1, 4) ? [MAINTENANCE] : []),
+  ];
+  if (hasHandovers(words, space) && source.chance(3, 4)) return words;
+  // A crash in a recovery exposes unsynced data, and the handovers leave little time for such crashes.
+  const crashes = [DISK_STEPS, REPEATED_CRASHES].filter((each) => tolerates(mode, each, space));
+  return source.pick([[source.pick(['fitted', 'sweep']), ...words], ...crashes]);
+}
+
+/** Returns the default faults, or those of them that the mode tolerates. */
+export function selectPlain({ faults }: ModeChoice): Words {
+  const kinds = PLAIN_KINDS.filter((kind) => faults.includes(kind));
+  if (kinds.length === PLAIN_KINDS.length) return PLAIN;
+  return kinds.length > 0 ? kinds : faults;
+}
+
+export function tolerates({ faults }: ModeChoice, words: Words, space: SearchSpace): boolean {
+  if (words === DISK_STEPS) return space.steps !== undefined && faults.includes('kill');
+  return words.slice(1).every((word) => faults.includes(getKind(word)));
+}
+
+export function hasHandovers(words: Words, space: SearchSpace): boolean {
+  const hasPartitions = words.length === 0 || namesAny(words, ['partition']);
+  return space.hasHandovers && hasPartitions && !namesAny(words, EPISODE_PRESETS);
+}
+
+export function namesAny(words: Words, names: Words): boolean {
+  return words.flatMap(splitNemesis).some((word) => names.includes(word.trim()));
+}
+
+export function getKind(word: string): string {
+  return word.replace(/:.*/, '');
+}
