@@ -134,7 +134,8 @@ export function findReplicas(
 
 function hasReads(request: PlanRequest, context: PlanContext): boolean {
   const { workload } = context;
-  const mix = planMix(request.mix, workload, context);
+  // The default mix must not be validated here, because the system may support only the one that the user gave.
+  const mix = request.mix === undefined ? workload.mix : planMix(request.mix, workload, context);
   const total = Object.values(mix).reduce((sum, weight) => sum + weight, 0);
   return (mix['read'] ?? 0) > MIN_READ_SHARE * total && !usesTransactions(workload, context);
 }
