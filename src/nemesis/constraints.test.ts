@@ -1,24 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import type { NodeName } from '../base/operation.ts';
-import { random } from '../base/random.ts';
 import { cut } from './draw.ts';
-import { FAULT_KINDS, type Fault } from './fault.ts';
-import type { FaultSupport } from './support.ts';
-import { buildSchedule } from './schedules/classic-schedule.case.ts';
-import { parseNemesis } from './nemesis.ts';
-import { killsNodes, findViolation, REJOIN_NS } from './constraints.ts';
+import type { Fault } from './fault.ts';
+import { findViolation, REJOIN_NS } from './constraints.ts';
 
-const support = Object.fromEntries(FAULT_KINDS.map((kind) => [kind, true])) as FaultSupport;
 const names = (n: number): NodeName[] => Array.from({ length: n }, (_, i) => `n${i + 1}`);
 const three = names(3);
-const MIXES = [
-  'all',
-  'swarm',
-  'kill',
-  'kill:majority,partition',
-  'kill:rolling,disk,member',
-  'kill,pause,disk,member:[leave,replace],partition:[leader,halves]',
-];
 
 const fault = (over: Partial<Fault> & Pick<Fault, 'kind' | 'shape'>): Fault => ({
   id: 1,
@@ -28,32 +15,6 @@ const fault = (over: Partial<Fault> & Pick<Fault, 'kind' | 'shape'>): Fault => (
   links: [],
   params: {},
   ...over,
-});
-
-describe('generated schedules', () => {
-  test.each([1, 2, 3, 4, 5, 6, 7, 8, 9])('satisfy the constraints with %i nodes', (n) => {
-    let killing = 0;
-    for (let seed = 0; seed < 250; seed++) {
-      const nemesis = MIXES[seed % MIXES.length] as string;
-      const requested = parseNemesis([nemesis]).map((choice) => ({ ...choice, asked: false }));
-      const durationNs = seed % 3 === 0 ? 40e9 : undefined;
-      const options = { durationNs, intervalNs: undefined };
-      const { faults } = buildSchedule(random(seed), requested, names(n), support, options);
-      expect(findViolation(faults, names(n)), `seed ${seed} ${nemesis}`).toBeUndefined();
-      killing += faults.filter(killsNodes).length;
-    }
-    if (n === 1) expect(killing).toBe(0);
-    else expect(killing).toBeGreaterThan(250);
-  });
-
-  test('include every requested kind', () => {
-    for (let seed = 0; seed < 200; seed++) {
-      const options = { durationNs: undefined, intervalNs: undefined };
-      const mix = parseNemesis(['kill,pause,partition,disk']);
-      const { faults } = buildSchedule(random(seed), mix, names(5), support, options);
-      expect(new Set(faults.map(({ kind }) => kind)).size, `seed ${seed}`).toBe(4);
-    }
-  });
 });
 
 describe('constraint violations', () => {

@@ -1,98 +1,304 @@
-import { expect, test } from 'vitest';
-import { cases, TEST_SEED } from '../../base/cases.case.ts';
-import { random } from '../../base/random.ts';
-import { type Fault, restoresDefaults, scheduleEndNs } from '../fault.ts';
-import { ACTION_NAMES, buildEpisodes, type EpisodeOptions, RESTART } from './episode-schedule.ts';
+import { describe, expect, test } from 'vitest';
+import {
+  ETCD,
+  IN_MEMORY,
+  listActions,
+  listKinds,
+  listShapes,
+  planOne,
+  planSeeds,
+} from '../../runner/plan/make-plan.case.ts';
+import type { PlanRequest } from '../../runner/plan/plan-request.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
+import { findViolation, killsNodes } from '../constraints.ts';
+import { type Fault, hasHandovers, restoresDefaults, scheduleEndNs } from '../fault.ts';
+import { FAULT_KINDS, KINDS, shapeNames } from '../kinds.ts';
 
-function* drawEpisodes(more: Partial<EpisodeOptions> = {}, traits = {}, toNs?: number) {
-  for (let i = 0; i < cases(200, 40); i++) {
-    const source = random(TEST_SEED + i);
-    const replicas = Array.from({ length: source.between(3, 7) }, (_, k) => `n${k + 1}`);
-    const failoverNs = source.between(300, 5000) * 1e6;
-    const cluster = { replicas, bystanders: [], failoverNs, settleNs: 30e9, data: 'disk' as const };
-    const options = {
-      obstacles: { [RESTART]: 'no' },
-      knowsLeader: true,
-      isFragile: false,
-      ...more,
-    };
-    const faults = buildEpisodes(source, { fromNs: 1e9, toNs }, { ...cluster, ...traits }, options);
-    const actions = faults.filter((fault) => !fault.accompanies && !restoresDefaults(fault));
-    yield { faults, actions, replicas };
-  }
+const RAFT = { protocol: 'raft' };
+const PRESETS = ['classic', 'swarm', 'fitted', 'sweep', 'combined'];
+
+const endNs = ({ atNs, forNs }: Fault): number => atNs + forNs;
+
+function listSequences(plan: Plan): Fault[][] {
+  return [...Map.groupBy(listActions(plan), ({ sequence }) => sequence).values()];
 }
 
-const listNames = (faults: readonly Fault[]) => faults.map(({ episode }) => episode!.action);
-const listSizes = (actions: readonly Fault[]) =>
-  Array.from(
-    Map.groupBy(actions, ({ episode }) => episode!.number).values(),
-    (each) => each.length,
+function listOverlaps(plan: Plan): (readonly [Fault, Fault])[] {
+  const faults = listActions(plan);
+  return faults.flatMap((a, i) =>
+    faults.filter((b, j) => i < j && b.atNs < endNs(a)).map((b) => [a, b] as const),
+  );
+}
+
+describe('the shapes', () => {
+  test.each<PlanRequest>([
+    RAFT,
+    { ...RAFT, nemesis: ['all'] },
+    { ...ETCD, nemesis: ['kill'] },
+    { ...ETCD, nemesis: ['classic'] },
+    { ...ETCD, nemesis: ['sweep'] },
+  ])('of a sequence each occur once before any repeats, with %j', async (flags) => {
+    const plans = await planSeeds({ ...flags, timeLimitS: 600 }, undefined, {}, 5);
+    for (const faults of plans.flatMap(listSequences)) {
+      const names = faults.map(({ shape, episode }) => `${episode?.action}:${shape}`);
+      const { size } = new Set(names);
+      expect(names.length).toBeGreaterThan(2 * size);
+      for (const from of [0, size]) expect(new Set(names.slice(from, from + size)).size).toBe(size);
+    }
+  });
+
+  test.each(['classic', 'fitted', 'sweep'])(
+    'of bare kinds include kills of the leader and asynchronous membership changes, with %s',
+    async (preset) => {
+      const flags = { ...RAFT, nemesis: [preset, 'kill,member'], timeLimitS: 120 };
+      const plans = await planSeeds(flags, undefined, {}, 100);
+      expect(listShapes(plans.flatMap(listActions))).toEqual(
+        expect.arrayContaining(['kill:leader', 'member:remove', 'member:add']),
+      );
+    },
   );
 
-test.each([false, true])('every action occurs, mostly on the leader (fragile: %s)', (isFragile) => {
-  for (const { actions } of drawEpisodes({ isFragile })) {
-    expect(new Set(listNames(actions))).toEqual(new Set(ACTION_NAMES));
-    const onLeader = actions.filter(({ episode }) => episode!.leaders);
-    expect(onLeader.length).toBeGreaterThan(actions.length / 2);
-    expect(onLeader.length).toBeLessThan(actions.length);
-    expect(listNames(onLeader)).toContain('removal');
-  }
-});
-
-test('an episode has one to three faults, and no two seeds have the same episodes', () => {
-  const schedules = [...drawEpisodes()];
-  expect(new Set(schedules.flatMap(({ actions }) => listSizes(actions)))).toEqual(
-    new Set([1, 2, 3]),
+  test.each(['pause:one', 'partition:bridge', 'kill:one', 'messages:lose', 'messages:repeat'])(
+    'are only %s if the user names that',
+    async (shape) => {
+      for (const preset of ['classic', 'fitted']) {
+        const plans = await planSeeds({ ...RAFT, runtime: 'sim', nemesis: [preset, shape] });
+        const faults = plans.flatMap((plan) => plan.faults);
+        expect(listShapes(faults)).toEqual([shape]);
+      }
+    },
   );
-  const orders = schedules.map(({ actions }) => `${listNames(actions)} ${listSizes(actions)}`);
-  expect(new Set(orders).size).toBe(schedules.length);
+
+  test('of a swarm are a subset for each seed, which includes the named kinds', async () => {
+    const plans = await planSeeds({ ...RAFT, nemesis: ['swarm,pause'] }, undefined, {}, 60);
+    const subsets = plans.map(({ faults }) => listKinds(faults));
+    expect(subsets.filter((kinds) => !kinds.includes('pause'))).toEqual([]);
+    expect(new Set(subsets.map(String)).size).toBeGreaterThan(30);
+    expect(new Set(subsets.flat())).toEqual(
+      new Set(FAULT_KINDS.filter((kind) => !KINDS[kind].onlyByName)),
+    );
+  });
 });
 
-test('an action with an obstacle is never drawn', () => {
-  const obstacles = { kill: 'no', removal: 'no', [RESTART]: 'no' };
-  for (const { faults } of drawEpisodes({ obstacles }))
-    expect(new Set(faults.map(({ kind }) => kind))).toEqual(new Set(['partition', 'pause']));
+describe('a short run', () => {
+  const NAMED = ['disk', 'kill', 'member', 'partition', 'pause', 'power'];
+
+  test.each<[string, PlanRequest]>([
+    ['', ETCD],
+    ['', RAFT],
+    ['classic', ETCD],
+    ['swarm', ETCD],
+    ['sweep', ETCD],
+    ['fitted', ETCD],
+    ['fitted', { ...RAFT, runtime: 'sim' }],
+  ])('plans every named kind in 2 s, with "%s" and %j', async (preset, flags) => {
+    const nemesis = [...NAMED, preset].filter(Boolean);
+    for (const { faults } of await planSeeds({ ...flags, nemesis, timeLimitS: 2 })) {
+      const certain = faults.filter(({ atNs, deadlineNs }) => atNs < 2e9 && !deadlineNs);
+      expect(listKinds(certain)).toEqual(expect.arrayContaining(NAMED));
+    }
+  });
+
+  test('plans any named shape beside the slowest others', async () => {
+    const slowest = ['member', 'kill:rolling', 'partition:leader'];
+    for (const kind of FAULT_KINDS.filter((each) => KINDS[each].needs !== 'controllers'))
+      for (const shape of shapeNames(kind)) {
+        const nemesis = [`${kind}:${shape}`, ...slowest.filter((each) => !each.startsWith(kind))];
+        for (const plan of await planSeeds({ ...RAFT, nemesis, timeLimitS: 2 }, undefined, {}, 2)) {
+          expect(listShapes(plan.faults)).toContain(`${kind}:${shape}`);
+          expect(listKinds(plan.faults), nemesis.join()).toHaveLength(nemesis.length);
+        }
+      }
+  });
+
+  test.each<PlanRequest>([RAFT, ETCD, { ...ETCD, nemesis: ['classic'] }, { ...ETCD, nodes: 2 }])(
+    'begins with a partition and a kill, with %j',
+    async (flags) => {
+      for (const { faults } of await planSeeds({ ...flags, timeLimitS: 3 })) {
+        const outages = faults.filter(({ kind }) => KINDS[kind].leaderOutage && kind !== 'disk');
+        expect(listKinds(outages.slice(0, 2))).toEqual(['kill', 'partition']);
+      }
+    },
+  );
 });
 
-test('a fragile system gets one fault at a time, after it has settled', () => {
-  for (const { actions, replicas } of drawEpisodes({ isFragile: true }, { data: 'memory' })) {
-    expect(new Set(listSizes(actions))).toEqual(new Set([1]));
-    for (const { settleNs, awaitsRestart } of actions)
-      expect([settleNs, awaitsRestart]).toEqual([30e9, undefined]);
-    const kill = actions.find(({ kind }) => kind === 'kill');
-    expect(kill?.params).toEqual({ survivors: replicas.length - 1 });
+describe('the times', () => {
+  test.each(PRESETS)('of %s fill the limit, and overlap only across sequences', async (preset) => {
+    for (const plan of await planSeeds({ ...ETCD, nemesis: [preset], timeLimitS: 60 })) {
+      expect(plan.faults.filter((fault) => fault.forNs <= 0 || endNs(fault) > 60e9)).toEqual([]);
+      expect(scheduleEndNs(plan.faults)).toBeGreaterThan(48e9);
+      expect(listOverlaps(plan).filter(([a, b]) => a.sequence === b.sequence)).toEqual([]);
+    }
+  });
+
+  test('of a fitted schedule overlap, except on the disks of a third-party system', async () => {
+    const plans = await planSeeds({ ...ETCD, nemesis: ['fitted,kill,pause,disk,power'] });
+    const pairs = plans.flatMap(listOverlaps);
+    expect(pairs).not.toEqual([]);
+    expect(pairs.filter((pair) => pair.every(({ kind }) => KINDS[kind].diskAccess))).toEqual([]);
+  });
+
+  test('of a sweep never overlap', async () => {
+    expect((await planSeeds({ ...ETCD, nemesis: ['sweep'] })).flatMap(listOverlaps)).toEqual([]);
+  });
+
+  test("of a fitted schedule outlast a third-party system's failover", async () => {
+    const flags = { ...ETCD, nemesis: ['fitted,partition:one,pause:one'], failoverS: 3 };
+    const lengths = (await planSeeds(flags)).flatMap(listActions).map(({ forNs }) => forNs);
+    expect(Math.min(...lengths)).toBeGreaterThanOrEqual(3e9);
+  });
+
+  test('follow --nemesis-interval', async () => {
+    const flags = { ...ETCD, nemesisIntervalS: 4, timeLimitS: 600 };
+    for (const faults of (await planSeeds(flags)).map(listActions)) {
+      const gaps = faults.slice(1).map(({ atNs }, i) => atNs - endNs(faults[i]!));
+      expect(gaps.reduce((sum, ns) => sum + ns, 0) / gaps.length / 4e9).toBeCloseTo(1, 0);
+    }
+  });
+});
+
+test('an episode has one to three faults, and only the same seed has the same episodes', async () => {
+  const plans = await planSeeds(RAFT);
+  const sizes = plans.map((plan) =>
+    [...Map.groupBy(listActions(plan), ({ episode }) => episode?.number).values()].map(
+      ({ length }) => length,
+    ),
+  );
+  expect(new Set(sizes.flat())).toEqual(new Set([1, 2, 3]));
+  const orders = plans.map((plan) => listActions(plan).map(({ shape }) => shape));
+  expect(new Set(orders.map(String)).size).toBe(plans.length);
+  expect(await planOne(RAFT)).toEqual(plans[0]);
+});
+
+test('each kind that stops a node is aimed at the leader, if the target can name it', async () => {
+  const listAimed = (plan: Plan) => listActions(plan).filter(({ episode }) => episode?.leaders);
+  for (const plan of await planSeeds(ETCD))
+    expect(listKinds(listAimed(plan))).toEqual(
+      expect.arrayContaining(['kill', 'member', 'partition', 'pause']),
+    );
+  expect((await planSeeds(ETCD, { leader: undefined })).flatMap(listAimed)).toEqual([]);
+});
+
+test('a fixed leader is never removed', async () => {
+  const removals = (await planSeeds(ETCD, { fixedLeader: true }))
+    .flatMap(listActions)
+    .filter(({ kind, shape }) => kind === 'member' && shape !== 'join');
+  expect(new Set(removals.flatMap(({ nodes }) => nodes))).toEqual(new Set(['n2', 'n3']));
+  expect(removals.filter(({ episode }) => episode?.leaders)).toEqual([]);
+});
+
+test('all nodes restart with the defaults once, at the end of an episode', async () => {
+  for (const { faults, nodes } of (await planSeeds(ETCD)).filter((plan) => plan.temporaryKnobs)) {
+    const [restart, ...others] = faults.filter(restoresDefaults);
+    expect([restart?.nodes, others]).toEqual([nodes, []]);
+    const episode = faults.filter((fault) => fault.episode?.number === restart?.episode?.number);
+    expect(episode.at(-1)).toBe(restart);
   }
 });
 
-test('a fixed leader is never removed', () => {
-  for (const { actions } of drawEpisodes({ isFragile: true }, { fixedLeader: true })) {
-    const removal = actions.find(({ kind }) => kind === 'member')!;
-    expect(removal.nodes).not.toContain('n1');
-    expect(removal.episode!.leaders).toBeUndefined();
-  }
+test('the first disk fault needs no view change', async () => {
+  for (const plan of await planSeeds({ ...RAFT, nemesis: ['disk:[full,eio],messages'] }))
+    expect(listActions(plan).find(({ kind }) => kind === 'disk')?.params['atOnce']).toBe(1);
 });
 
-test('without a leader, the nodes take turns', () => {
-  for (const { actions, replicas } of drawEpisodes({ knowsLeader: false })) {
-    expect(actions.filter(({ episode }) => episode!.leaders)).toEqual([]);
-    const first = actions.slice(0, replicas.length).flatMap(({ nodes }) => nodes);
-    expect(first.toSorted()).toEqual(replicas);
-  }
+describe('a fitted schedule', () => {
+  const SIMULATED = { runtime: 'sim', nemesis: ['fitted,partition:one,pause:one,kill:one'] };
+  const listChain = ({ faults }: Plan) => faults.filter(({ onMessage }) => onMessage);
+
+  test('loses messages from start to end in some runs', async () => {
+    const flags = { ...RAFT, nemesis: ['fitted,kill:one,messages:lose'], timeLimitS: 30 };
+    const steady = (await planSeeds(flags, undefined, {}, 60)).map(({ faults }) =>
+      listShapes(faults.filter(({ forNs }) => forNs === 30e9)),
+    );
+    expect(new Set(steady.map(String))).toEqual(new Set(['', 'messages:lose']));
+  });
+
+  test('has simulated chains, each of which waits for one type of message', async () => {
+    const chains = (await planSeeds({ ...RAFT, ...SIMULATED }, undefined, {}, 60)).map(listChain);
+    const types = chains.map((faults) => new Set(faults.map(({ onMessage }) => onMessage?.type)));
+    expect(new Set(types.map(({ size }) => size))).toEqual(new Set([0, 1]));
+  });
+
+  test('has no chain if the user has chosen an interval', async () => {
+    const plans = await planSeeds({ ...RAFT, ...SIMULATED, nemesisIntervalS: 1 });
+    expect(plans.flatMap(listChain)).toEqual([]);
+  });
 });
 
-test('all nodes restart with the defaults once, between two episodes', () => {
-  for (const { faults, replicas } of drawEpisodes({ obstacles: {} })) {
-    expect(faults.filter(restoresDefaults)).toMatchObject([{ kind: 'kill', nodes: replicas }]);
-    const index = faults.findIndex(restoresDefaults);
-    expect(index).toBeGreaterThan(0);
-    expect(faults[index + 1]!.episode!.number).toBe(faults[index]!.episode!.number + 1);
-  }
-});
+describe('the last copy of the data', () => {
+  test.each(['classic', 'fitted', 'sweep', 'combined'])(
+    'in the built-in store is spared at run time with %s, unless it is on disk',
+    async (preset) => {
+      const listSurvivors = async (flags: PlanRequest) => {
+        const nemesis = [preset, 'partition:one,kill:one'];
+        const plans = await planSeeds({ ...flags, runtime: 'sim', nemesis });
+        const kills = plans.flatMap(({ faults }) => faults.filter(killsNodes));
+        return new Set(kills.map(({ params }) => params['survivors']));
+      };
+      expect(await listSurvivors({ options: ['durable=false'] })).toEqual(new Set([1]));
+      expect(await listSurvivors(RAFT)).toEqual(new Set([0]));
+    },
+  );
 
-test('the episodes fill a period, even if no fault has to wait', () => {
-  for (const { faults } of drawEpisodes({}, {}, 300e9)) {
-    const { atNs, forNs, deadlineNs } = faults.at(-1)!;
-    expect(atNs + forNs).toBeGreaterThanOrEqual(deadlineNs!);
-    expect(scheduleEndNs(faults)).toBeLessThan(300e9);
+  /** Returns how a plan may kill the last copy in a system that does not report which nodes have the data. */
+  function findRisk({ faults, nodes }: Plan): string | undefined {
+    const kills = faults.filter(killsNodes);
+    if (kills.some((kill) => kill.nodes !== 'leader' && kill.shape === 'all')) return 'all crash';
+    // The gaps between the faults of one sequence can only grow during a run.
+    const costly = faults.filter(({ kind, shape }) => KINDS[kind].costs(shape) !== 'nothing');
+    const episodes = costly.filter(({ episode }) => episode);
+    if (kills.length > 0 && new Set(episodes.map(({ sequence }) => sequence)).size > 1)
+      return 'the episodes overlap';
+    if (!hasHandovers(faults)) return findViolation(costly, nodes);
+    const handovers = faults.filter(({ handover }) => handover);
+    const awaitsCopies = handovers.every(({ handover }) => handover?.awaitsCopies);
+    for (const kill of kills.filter(({ episode }) => !episode)) {
+      const handover = handovers.findLast(({ id }) => id < kill.id);
+      if (String(kill.nodes) !== String(handover?.nodes)) return 'a connected node is killed';
+      if (!awaitsCopies && handover !== handovers[0]) return 'a later handover has a kill';
+    }
+    if (awaitsCopies)
+      return episodes.every(({ settleNs }) => settleNs) ? undefined : 'an episode does not wait';
+    // The first episode is due as soon as the handovers have ended, and any of them may be the last.
+    const atNs = (episodes[0]?.atNs ?? 0) - 1e9;
+    return handovers
+      .slice(0, nodes.length)
+      .map((last) => findViolation([{ ...last, atNs, forNs: 1e9 }, ...episodes], nodes))
+      .find(Boolean);
   }
+
+  describe.each<[string, object]>([
+    ['in memory', IN_MEMORY],
+    ['in memory with only a serving leader', { ...IN_MEMORY, leaderOnly: true }],
+    ['in an undeclared place', { survives: undefined }],
+  ])('of a third-party system is never killed if it is %s', (_, declarations) => {
+    test.each<PlanRequest>([
+      {},
+      ...['all', 'kill', 'steps', 'classic', 'swarm,kill', 'fitted', 'sweep', 'combined'].map(
+        (word) => ({ nemesis: [word] }),
+      ),
+      { nemesis: ['kill:majority,partition'] },
+      { nemesis: ['kill:[rolling,leader],partition:[leader,halves],pause,member'] },
+      { nemesis: ['fitted,kill:majority,pause,partition'] },
+      { nemesis: ['classic'], adaptive: true },
+      { nemesisIntervalS: 0.1 },
+      { nemesisAfter: 'write' },
+    ])('with %j', async (flags) => {
+      const plans: Plan[] = [];
+      for (const nodes of flags.nemesis?.[0]?.includes('majority') ? [3, 4, 5] : [2, 3, 4, 5])
+        for (const timeLimitS of [undefined, 2, 90])
+          plans.push(
+            ...(await planSeeds({ ...ETCD, ...flags, nodes, timeLimitS }, declarations, {}, 4)),
+          );
+      expect(plans.flatMap((plan) => findRisk(plan) ?? [])).toEqual([]);
+      expect(plans.some(({ faults }) => faults.some(killsNodes))).toBe(true);
+    });
+
+    test('in a run that keeps its planned times', async () => {
+      const more = { extensions: [{ timedAs: 'a suite' }] };
+      const plans = await planSeeds({ ...ETCD, timeLimitS: 90 }, declarations, more);
+      expect(plans.flatMap((plan) => findRisk(plan) ?? [])).toEqual([]);
+      expect(plans.every(({ faults }) => faults.some(killsNodes))).toBe(true);
+    });
+  });
 });

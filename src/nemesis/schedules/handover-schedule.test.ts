@@ -14,6 +14,7 @@ function* drawSchedules(count = cases(100, 20), more: Partial<HandoverOptions> =
     const replicas = Array.from({ length: source.between(3, 7) }, (_, k) => `n${k + 1}`);
     const data = source.pick(['memory', 'disk', undefined] as const);
     const options: HandoverOptions = {
+      kinds: KINDS,
       replicas,
       bystanders: [],
       failoverNs: source.between(300, 5000) * 1e6,
@@ -28,11 +29,7 @@ function* drawSchedules(count = cases(100, 20), more: Partial<HandoverOptions> =
       ...more,
     };
     const period = { fromNs: 0, toNs: source.between(2, 60) * 1e9 };
-    const {
-      faults,
-      sequences = [],
-      coverage,
-    } = buildHandoverSchedule(source, KINDS, period, options);
+    const { faults, sequences = [], coverage } = buildHandoverSchedule(source, period, options);
     const handovers = faults.filter(({ handover }) => handover !== undefined);
     yield { options, faults, handovers, sequences, coverage };
   }
@@ -51,7 +48,7 @@ test('each handover cuts off a largest minority, and consecutive majorities shar
 });
 
 test('the faults are in the order of their times, so that sorting keeps each companion with its handover', () => {
-  for (const { faults } of drawSchedules(undefined, { membership: 'moves' })) {
+  for (const { faults } of drawSchedules(undefined, { changesMembers: true })) {
     const sequence = faults.filter((fault) => fault.sequence !== undefined);
     const handovers = (list: readonly Fault[]) =>
       sequence.map((fault) =>
@@ -106,8 +103,9 @@ test.each([
   const { options } = [...drawSchedules(1)][0]!;
   const durable = { data: 'disk', crashAll: 'kill', seesWrites: true, rounds: 1 } as const;
   const period = { fromNs: 0, toNs: 13e9 };
-  const { faults, sequences } = buildHandoverSchedule(random(1), kinds, period, {
+  const { faults, sequences } = buildHandoverSchedule(random(1), period, {
     ...options,
+    kinds,
     ...durable,
     ...more,
   });
@@ -155,7 +153,11 @@ test('a run of eight hours has a bounded number of handovers, which suffice howe
   const [{ options } = expect.unreachable()] = drawSchedules(1);
   const toNs = 8 * 3600e9;
   const fast = { ...options, failoverNs: 100e6, data: 'disk', rounds: undefined } as const;
-  const { faults } = buildHandoverSchedule(random(1), ['partition'], { fromNs: 0, toNs }, fast);
+  const { faults } = buildHandoverSchedule(
+    random(1),
+    { fromNs: 0, toNs },
+    { ...fast, kinds: ['partition'] },
+  );
   const handovers = faults.flatMap(({ handover, forNs }) =>
     handover ? { ...handover, forNs } : [],
   );
@@ -173,7 +175,7 @@ test('every other pause starts with its handover', () => {
 });
 
 describe('the membership', () => {
-  const DURABLE = { membership: 'moves', data: 'disk', seesWrites: true } as const;
+  const DURABLE = { changesMembers: true, data: 'disk', seesWrites: true } as const;
 
   /** Returns each handover of the first membership changes with its companions, and then the next handover. */
   function listChanges(faults: readonly Fault[]): Fault[][] {
@@ -231,8 +233,7 @@ describe('the membership', () => {
 });
 
 test('a run with episodes attempts each possible sequence once', () => {
-  const episodes = { obstacles: {}, knowsLeader: true, isFragile: false };
-  const plain = { membership: 'moves', rounds: 2, episodes } as const;
+  const plain = { changesMembers: true, rounds: 2, hasEpisodes: true } as const;
   for (const { handovers, sequences, coverage } of drawSchedules(20, plain)) {
     const required = handovers.slice(0, coverage!.handovers);
     expect(required.flatMap(({ handover }) => handover!.completes ?? []).toSorted()).toEqual(

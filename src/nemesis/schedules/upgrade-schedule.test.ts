@@ -1,20 +1,15 @@
 import { expect, test } from 'vitest';
-import { cases } from '../../base/cases.case.ts';
-import { fromKeys } from '../../base/from-keys.ts';
-import { random } from '../../base/random.ts';
-import { buildSchedule } from './classic-schedule.case.ts';
+import { planSeeds } from '../../runner/plan/make-plan.case.ts';
 import { numberFaults } from '../fault.ts';
-import { FAULT_KINDS } from '../kinds.ts';
-import { parseNemesis } from '../nemesis.ts';
 import { addUpgradeSteps } from './upgrade-schedule.ts';
 
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'];
-const support = fromKeys(FAULT_KINDS, () => true as const);
 
-test('upgrades each node once, keeps every fault in order, and overlaps nothing', () => {
-  for (let seed = 0; seed < cases(50); seed++) {
-    const options = { durationNs: undefined, intervalNs: undefined };
-    const drawn = buildSchedule(random(seed), parseNemesis(['all']), NODES, support, options);
+test('upgrades each node once, keeps every fault in order, and overlaps nothing', async () => {
+  const plans = await planSeeds({ nemesis: ['all'] }, undefined, {
+    extensions: [{ timedAs: 'a test' }],
+  });
+  for (const [seed, drawn] of plans.entries()) {
     const faults = drawn.faults.slice(0, seed % 12);
     const nodes = NODES.slice(seed % 5);
     const schedule = numberFaults(addUpgradeSteps(faults, { nodes }));

@@ -374,3 +374,15 @@ describe('the keys of a colliding load during a fault', () => {
     expect(counts.length).toBeGreaterThan(10);
   });
 });
+
+test.each([true, false])(
+  'healed faults replace keys if the load is steered (%s)',
+  async (isSteered) => {
+    const keys = new KeyPool({ keys: 4, opsPerKey: 1e6, distribution: 'uniform' });
+    const before = (system: MapSystem, pool: ClientPool): void => {
+      for (let i = 1; i <= 10; i++) system.at(i * 1e6, () => pool.onFault({} as Fault, [], 'stop'));
+    };
+    await runPool(new MapSystem({ seed: 1, nodes: 3 }), { keys, isSteered, before });
+    expect(keys.used.length > 4).toBe(isSteered);
+  },
+);

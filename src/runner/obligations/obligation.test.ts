@@ -84,13 +84,13 @@ test('a record without the evidence for any one obligation is never a plain pass
   );
 });
 
-test('the default faults that do not fit into the time limit are still owed', () => {
+test('the default faults are planned and owed, however short the time limit is', () => {
   const { faults, owedFaults = [] } = makePlan(
     { timeLimitS: 5, failoverS: 2, nemesis: ['classic'] },
     1,
     context,
   );
-  expect(new Set(faults.map(({ kind }) => kind)).size).toBe(1);
+  expect(new Set(faults.map(({ kind }) => kind)).size).toBe(5);
   expect(owedFaults.map(({ origin }) => origin)).toEqual(Array(5).fill('default'));
 });
 

@@ -5,6 +5,7 @@ import { FAULT_KINDS, type Nemesis, scheduleEndNs } from '../../nemesis/fault.ts
 import store from '../../kv/target.ts';
 import type { Capabilities } from '../../cluster/system.ts';
 import rmw from '../../../workloads/rmw.ts';
+import { SUPPORTED } from './make-plan.case.ts';
 import { makePlan } from './make-plan.ts';
 import type { PlanContext } from './plan-context.ts';
 import { formatRepeatCommand, type PlanRequest } from './plan-request.ts';
@@ -47,7 +48,10 @@ const plan = (request: PlanRequest, more: Partial<PlanContext> = {}) =>
 describe('a plan', () => {
   test('spreads operations over the faults of a long run', () => {
     expect(plan({ timeLimitS: 600 }).ops).toBe(240_000);
-    expect(plan({ timeLimitS: 600, nemesis: ['classic'] }).ops).toBe(60_000);
+    expect(plan({ timeLimitS: 600, nemesis: ['kill'] }, { capabilities: SUPPORTED }).ops).toBe(
+      240_000,
+    );
+    expect(plan({ timeLimitS: 600, races: true }).ops).toBe(60_000);
     expect(plan({ timeLimitS: 3 }).ops).toBe(2000);
     expect(plan({ timeLimitS: 600, ops: 50 }).ops).toBe(50);
   });
@@ -180,8 +184,8 @@ describe('a plan', () => {
 
   test('lets faults wait for an operation of the workload', () => {
     const waiting = plan({ nemesis: ['pause'], nemesisAfter: 'write' }).faults;
-    expect(waiting).toEqual(
-      plan({ nemesis: ['pause'] }).faults.map((f) => ({ ...f, after: 'write' })),
+    expect(waiting).toMatchObject(
+      plan({ nemesis: ['pause'] }).faults.map(({ waitNs: _, ...f }) => ({ ...f, after: 'write' })),
     );
     expect(waiting.length).toBeGreaterThan(0);
   });

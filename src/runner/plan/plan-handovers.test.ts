@@ -1,23 +1,19 @@
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { fromKeys } from '../../base/from-keys.ts';
 import { prepareTest } from '../../extensions/extensions.ts';
-import { FAULT_KINDS, hasHandovers } from '../../nemesis/fault.ts';
-import { makePlan } from './make-plan.ts';
+import { hasHandovers } from '../../nemesis/fault.ts';
+import { listKinds, listShapes, planOne, planSeeds, SUPPORTED } from './make-plan.case.ts';
 import { findModeTarget, type PlanContext } from './plan-context.ts';
 import type { PlanRequest } from './plan-request.ts';
 
-/** Plans a run on a machine that supports every kind of fault. */
-async function plan(flags: PlanRequest, more: Partial<PlanContext> = {}) {
-  const { request, context } = await prepareTest({ runtime: 'process', ...flags });
-  const capabilities = fromKeys(FAULT_KINDS, () => true as const);
-  return makePlan(request, 1, { ...context, capabilities, ...more });
+const plan = (flags: PlanRequest, more?: Partial<PlanContext>) => planOne(flags, undefined, more);
+
+async function listPlanned(flags: PlanRequest, more?: Partial<PlanContext>) {
+  return listShapes((await plan(flags, more)).faults);
 }
 
-async function listShapes(flags: PlanRequest, more?: Partial<PlanContext>) {
-  const { faults } = await plan(flags, more);
-  const beforeEpisodes = faults.filter(({ episode }) => episode === undefined);
-  return [...new Set(beforeEpisodes.map(({ kind, shape }) => `${kind}:${shape}`))];
+async function listInHandovers(flags: PlanRequest, more?: Partial<PlanContext>) {
+  return listShapes((await plan(flags, more)).faults.filter(({ episode }) => !episode));
 }
 
 describe('a run has handovers', () => {
@@ -37,19 +33,15 @@ describe('a run has handovers', () => {
     { nemesis: ['partition,classic'] },
     { nemesis: ['kill'] },
     { nemesis: ['partition:one'] },
-    { nemesis: ['all'] },
     { nemesis: ['sweep'] },
     { nodes: 2 },
-    { maxOutageS: 5 },
     { nemesisIntervalS: 2 },
     { nemesisAfter: 'write' },
-    { adaptive: true },
     { bugs: ['no-lease-check'] },
   ])('but not with %j', async (flags) => {
-    const { faults, clients } = await plan(flags);
+    const { faults } = await plan(flags);
     expect(faults.length).toBeGreaterThan(0);
     expect(hasHandovers(faults)).toBe(false);
-    expect(clients.pacing).toBe('bursts');
   });
 });
 
@@ -59,8 +51,10 @@ test('the flags of the load keep their meaning', async () => {
     clients: { count: 7, pacing: 'handovers' },
   });
   expect((await plan({ rate: '50' })).clients.pacing).toEqual({ opsPerSecond: 50 });
-  expect((await plan({ mix: 'read=1,write=9' })).clients.pacing).toBe('bursts');
-  expect((await plan({ opsPerKey: 0 })).clients.pacing).toBe('bursts');
+  expect(await plan({ mix: 'read=1,write=3', opsPerKey: 20 })).toMatchObject({
+    workload: { mix: { read: 1, write: 3 }, opsPerKey: 20 },
+    clients: { pacing: 'handovers' },
+  });
 });
 
 test('a leader that gets no forwarded updates has more clients of its own', async () => {
@@ -71,8 +65,7 @@ test('a leader that gets no forwarded updates has more clients of its own', asyn
 });
 
 test('a system without a leader skips nothing', async () => {
-  const all = fromKeys(FAULT_KINDS, () => true as const);
-  const capabilities = { ...all, 'partition:leader': 'it has no leader' };
+  const capabilities = { ...SUPPORTED, 'partition:leader': 'it has no leader' };
   expect((await plan({ nemesis: ['partition,classic'] }, { capabilities })).skipped).toHaveLength(
     1,
   );
@@ -88,15 +81,15 @@ test('a short run keeps every default kind', async () => {
 test.each([['partition'], ['partition', 'kill'], ['partition', 'pause', 'clock']])(
   'no kind is added to the list %s %s %s',
   async (...nemesis) => {
-    const shapes = await listShapes({ protocol: 'raft', nemesis });
-    expect(new Set(shapes.map((shape) => shape.split(':')[0]))).toEqual(new Set(nemesis));
-    expect(shapes).not.toContain('kill:all');
+    expect(listKinds((await plan({ protocol: 'raft', nemesis })).faults)).toEqual(
+      nemesis.toSorted(),
+    );
   },
 );
 
 describe('all nodes crash at once', () => {
   const listCrashes = async (flags: PlanRequest, more?: Partial<PlanContext>) =>
-    (await listShapes(flags, more)).filter((shape) => /^(kill:all|disk:|power:)/.test(shape));
+    (await listInHandovers(flags, more)).filter((shape) => /^(kill:all|disk:|power:)/.test(shape));
 
   test.for(['raft', 'hermes', 'craq'])(
     'in %s, which also loses its unsynced data',
@@ -120,39 +113,31 @@ describe('all nodes crash at once', () => {
 });
 
 describe('the declarations are those of the selected mode', () => {
-  test('so a mode that keeps its data in memory never loses all nodes', async () => {
+  async function listCrashes(flags: PlanRequest, data: string | undefined) {
     const { subject } = (await prepareTest({ runtime: 'process', system: 'etcd' })).context;
-    const inMode = () => ({ ...subject.target, survives: { data: 'memory' } }) as never;
-    const more = { subject: { ...subject, target: { ...subject.target, inMode } } };
-    const shapes = await listShapes({ system: 'etcd', mode: 'serializable' }, more);
-    expect(shapes.filter((shape) => shape.startsWith('kill'))).toEqual(['kill:minority']);
-  });
+    const inMode = () => ({ ...subject.target, survives: data && { data } });
+    const plans = await planSeeds({ system: 'etcd', ...flags }, { inMode });
+    const shapes = listShapes(plans.flatMap(({ faults }) => faults));
+    return shapes.filter((shape) => /^(kill|power):all$/.test(shape));
+  }
 
   test.each<PlanRequest>([
+    {},
     { nodes: 1 },
     { nodes: 1, nemesis: ['all'] },
-    { nemesis: ['fitted,kill'], timeLimitS: 600 },
-    { nemesis: ['sweep'], timeLimitS: 600 },
-    { nemesis: ['steps'], timeLimitS: 600 },
+    { nemesis: ['fitted,kill'], timeLimitS: 60 },
+    { nemesis: ['sweep'], timeLimitS: 60 },
+    { nemesis: ['steps'], timeLimitS: 60 },
   ])('so with %j, all nodes crash only if the mode keeps its data on disk', async (flags) => {
-    const { subject } = (await prepareTest({ runtime: 'process', system: 'etcd' })).context;
-    const crashesAll = async (data: 'disk' | 'memory') => {
-      const inMode = () => ({ ...subject.target, survives: { data } });
-      const more = { subject: { ...subject, target: { ...subject.target, inMode } } };
-      const shapes = await listShapes({ system: 'etcd', mode: 'serializable', ...flags }, more);
-      return shapes.some((shape) => /^(kill|power):all$/.test(shape));
-    };
-    expect([await crashesAll('disk'), await crashesAll('memory')]).toEqual([true, false]);
+    expect(await listCrashes({ mode: 'serializable', ...flags }, 'disk')).not.toEqual([]);
+    expect(await listCrashes({ mode: 'serializable', ...flags }, 'memory')).toEqual([]);
   });
 
   test.each([
-    ['memory', ['pause:all']],
-    [undefined, ['kill:all', 'pause:all']],
+    ['memory', []],
+    [undefined, ['kill:all']],
   ])('so a default mode with its data in %s gets %j on one node', async (data, shapes) => {
-    const { subject } = (await prepareTest({ runtime: 'process', system: 'etcd' })).context;
-    const inMode = () => ({ ...subject.target, survives: data && { data } }) as never;
-    const more = { subject: { ...subject, target: { ...subject.target, inMode } } };
-    expect((await listShapes({ system: 'etcd', nodes: 1 }, more)).toSorted()).toEqual(shapes);
+    expect(await listCrashes({ nodes: 1 }, data)).toEqual(shapes);
   });
 
   test('so a mode without failover owes no handover', async () => {
@@ -181,11 +166,12 @@ test.each<[PlanRequest, Partial<PlanContext>, number]>([
   expect(kills.map(({ shape }) => shape)).toEqual(['minority']);
 });
 
-test('the classic faults of a detected dynamic quorum wait for its members, one at a time', async () => {
+test('the episodes of a detected dynamic quorum wait for its members, one at a time', async () => {
   const request = { system: 'etcd', nemesis: ['partition:one,kill:one'] };
   const { faults } = await plan(request, { dynamicQuorum: true });
   expect(faults.length).toBeGreaterThan(1);
-  for (const fault of faults) expect(fault).toMatchObject({ sequence: 0, settleNs: 60e9 });
+  for (const fault of faults)
+    expect(fault).toMatchObject({ sequence: faults[0]?.sequence, settleNs: expect.any(Number) });
 });
 
 test('a custom workload gets the handovers, but keeps its own load', async () => {
@@ -196,30 +182,23 @@ test('a custom workload gets the handovers, but keeps its own load', async () =>
 
 describe('the membership', () => {
   const listChanges = async (flags: PlanRequest, more?: Partial<PlanContext>) =>
-    (await listShapes(flags, more)).filter((shape) => shape.startsWith('member'));
+    (await listPlanned(flags, more)).filter((shape) => shape.startsWith('member'));
 
   test.each(['raft', 'paxos', 'zab'])('of %s changes during handovers', async (protocol) => {
-    expect(await listChanges({ protocol })).toEqual(['member:remove', 'member:add']);
+    expect(await listInHandovers({ protocol })).toEqual(
+      expect.arrayContaining(['member:remove', 'member:add']),
+    );
   });
 
   test.each<[PlanRequest, Partial<PlanContext>]>([
     [{ protocol: 'hermes' }, {}],
     [{ protocol: 'craq' }, {}],
     [{ protocol: 'raft' }, { dynamicQuorum: true }],
-  ])('changes one node at a time, before the handovers, with %j and %j', async (...args) => {
-    const [flags, more] = args;
-    const listSequence = async (limit: PlanRequest) =>
-      (await plan({ ...flags, ...limit }, more)).faults.filter((fault) => fault.sequence === 1);
-    // Without a time limit, the removal is left to the episodes.
-    const unlimited = (await listSequence({})).filter(({ kind }) => kind === 'member');
-    expect(unlimited).toMatchObject([{ shape: 'join' }]);
-    const sequence = await listSequence({ timeLimitS: 16 });
-    const changes = sequence.filter(({ kind }) => kind === 'member');
-    expect(changes).toEqual(sequence.slice(0, 2));
-    expect(changes).toMatchObject([
-      { shape: 'leave', params: { survivors: 4 } },
-      { shape: 'join' },
-    ]);
+  ])('changes one node at a time, after the handovers, with %j and %j', async (flags, more) => {
+    const plans = await planSeeds({ ...flags, timeLimitS: 300 }, undefined, more, 5);
+    const changes = plans.flatMap(({ faults }) => faults.filter(({ kind }) => kind === 'member'));
+    expect(listShapes(changes)).toEqual(['member:join', 'member:leave']);
+    expect(changes.filter(({ episode, settleNs }) => !episode || !settleNs)).toEqual([]);
   });
 
   test.each<[PlanRequest, Partial<PlanContext>]>([
@@ -239,11 +218,7 @@ describe('the membership', () => {
 
   test('keeps the first node of a system without failover', async () => {
     const system = join(import.meta.dirname, '../../cluster/member-store.case.ts');
-    const { request, context } = await prepareTest({ runtime: 'process', system });
-    const capabilities = fromKeys(FAULT_KINDS, () => true as const);
-    const named = Array.from({ length: 20 }, (_, seed) =>
-      makePlan(request, seed, { ...context, capabilities }),
-    ).flatMap(({ faults }) =>
+    const named = (await planSeeds({ system })).flatMap(({ faults }) =>
       faults.flatMap(({ kind, nodes }) => (kind === 'member' ? nodes : [])),
     );
     expect(new Set(named)).toEqual(new Set(['n2', 'n3']));

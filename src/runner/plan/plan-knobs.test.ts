@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { fromKeys } from '../../base/from-keys.ts';
 import { prepareTest } from '../../extensions/extensions.ts';
-import { FAULT_KINDS, restoresDefaults } from '../../nemesis/fault.ts';
+import { restoresDefaults } from '../../nemesis/fault.ts';
+import { SUPPORTED } from './make-plan.case.ts';
 import { makePlan } from './make-plan.ts';
 import type { Plan } from './plan.ts';
 import type { PlanContext } from './plan-context.ts';
@@ -18,8 +18,8 @@ async function prepare(flags: PlanRequest, more: Partial<PlanContext> = {}) {
     protocol: 'raft',
     ...flags,
   });
-  const capabilities = fromKeys(FAULT_KINDS, () => true as const);
-  return (seed: number): Plan => makePlan(request, seed, { ...context, capabilities, ...more });
+  return (seed: number): Plan =>
+    makePlan(request, seed, { ...context, capabilities: SUPPORTED, ...more });
 }
 
 /** Plans a run of a third-party system that declares `ELECTIONS`. */
@@ -47,6 +47,7 @@ test('the knobs change no other draw of a seed', async () => {
     { ops, clients, workload },
     ...faults
       .filter((fault) => !restoresDefaults(fault))
+      .toSorted((a, b) => (a.sequence ?? 0) - (b.sequence ?? 0))
       .map(({ kind, shape, nodes, links, params }) => ({ kind, shape, nodes, links, params })),
   ];
   const drawn = (await prepare({}))(1);
@@ -59,6 +60,8 @@ test.each<PlanRequest>([
   { nodes: 3, ops: 500, timeLimitS: 5 },
   { runtime: 'sim' },
   { nemesis: ['partition,kill'] },
+  { nemesis: ['classic'] },
+  { nemesis: ['fitted'] },
   { bugs: ['short-log-wins'] },
 ])('a run with %j has knobs', async (flags) => {
   expect((await prepare(flags))(1).knobs).toBeDefined();
@@ -67,11 +70,7 @@ test.each<PlanRequest>([
 test.each<PlanRequest>([
   { knobs: false },
   { options: ['prevote=off'] },
-  { nemesis: ['classic'] },
-  { nemesis: ['partition,classic'] },
   { nemesis: ['none'] },
-  { nemesis: ['fitted'] },
-  { maxOutageS: 5 },
   { valueBytes: 100_000 },
 ])('a run with %j has none', async (flags) => {
   expect((await prepare(flags))(1).knobs).toBeUndefined();

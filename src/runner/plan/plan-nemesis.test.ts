@@ -1,109 +1,175 @@
-import { expect, test } from 'vitest';
-import { fromKeys } from '../../base/from-keys.ts';
-import { random } from '../../base/random.ts';
-import { FAULT_KINDS } from '../../nemesis/fault.ts';
+import { describe, expect, test } from 'vitest';
+import { hasHandovers, type Nemesis } from '../../nemesis/fault.ts';
+import { DEFAULT_NEMESIS } from './fault-set.ts';
+import {
+  ETCD,
+  listActions,
+  listKinds,
+  listShapes,
+  planOne,
+  planSeeds,
+  SUPPORTED,
+} from './make-plan.case.ts';
 import type { PlanContext } from './plan-context.ts';
-import { planNemesis } from './plan-nemesis.ts';
+import type { PlanRequest } from './plan-request.ts';
+import type { Plan } from './plan.ts';
 
-const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'];
-const SEEDS = Array.from({ length: 20 }, (_, i) => i + 1);
+const RAFT = { protocol: 'raft' };
 
-function draw(word: string, context: PlanContext, nodes: readonly string[], seed: number) {
-  return planNemesis(
-    { nemesis: [word] },
-    {
-      context: { ...context, modes: [], extensions: [] },
-      bugs: [],
-      nodes,
-      clients: 5,
-      random: random(seed),
-    },
-  );
+async function drawFaults(...args: Parameters<typeof planSeeds>): Promise<Plan['faults']> {
+  return (await planSeeds(...args)).flatMap(({ faults }) => faults);
 }
 
-/** Plans the faults of a third-party system. */
-function plan(nemesis: string, seed: number, unsupported: object = {}, nodes = NODES) {
-  const capabilities = { ...fromKeys(FAULT_KINDS, () => true), ...unsupported };
-  const context = { capabilities, nemeses: new Map(), subject: { target: {} } };
-  return draw(nemesis, context as unknown as PlanContext, nodes, seed).schedule.faults;
-}
+describe.each<PlanRequest>([RAFT, ETCD])('in a run of %j', (system) => {
+  const summarize = ({ clients, knobs, workload }: Plan) => ({
+    clients: [clients.count, clients.isSteered],
+    keys: workload.keys,
+    knobs,
+  });
+
+  test.each<[PlanRequest, boolean]>([
+    [{ nemesis: ['kill'] }, false],
+    [{ nemesis: ['partition,kill'] }, true],
+    [{ nemesis: ['all'] }, true],
+    [{ maxOutageS: 30 }, true],
+    [{ rate: '150' }, true],
+    [{ mix: 'read=1,write=1' }, true],
+    [{ opsPerKey: 20 }, true],
+    [{ adaptive: true }, true],
+  ])('%j keeps the clients, keys, knobs and episodes (handovers: %s)', async (flags, keeps) => {
+    const plans = await planSeeds({ ...system, ...flags }, undefined, {}, 5);
+    expect(plans.map(summarize)).toEqual(
+      (await planSeeds(system, undefined, {}, 5)).map(summarize),
+    );
+    for (const plan of plans) {
+      expect(hasHandovers(plan.faults)).toBe(keeps);
+      expect(listActions(plan)).not.toEqual([]);
+    }
+  });
+
+  test('naming the default kinds gives the plain plan', async () => {
+    const omitOwed = ({ owedFaults: _, ...plan }: Plan) => plan;
+    const named = await planSeeds({ ...system, nemesis: [...DEFAULT_NEMESIS] }, undefined, {}, 5);
+    expect(named.map(omitOwed)).toEqual((await planSeeds(system, undefined, {}, 5)).map(omitOwed));
+  });
+
+  test('all has the moves and the kinds of a plain run, and more kinds', async () => {
+    const [plain, all] = [await planOne(system), await planOne({ ...system, nemesis: ['all'] })];
+    expect(all.sequences).toEqual(plain.sequences);
+    expect(listKinds(all.faults)).toEqual(
+      expect.arrayContaining([...listKinds(plain.faults), 'loss']),
+    );
+  });
+});
+
+test("a user's nemesis gets the usual clients and fresh keys", async () => {
+  const pause = { id: 1, kind: 'pause', shape: 'one', atNs: 1e9, forNs: 1e9 } as const;
+  const mine: Nemesis = {
+    name: 'mine',
+    schedule: () => [{ ...pause, nodes: ['n1'], links: [], params: {} }],
+  };
+  const nemeses = new Map([['./mine.ts', mine]]);
+  const custom = await planOne({ ...ETCD, nemesis: ['./mine.ts'] }, undefined, { nemeses });
+  const plain = await planOne(ETCD);
+  expect(custom.faults).toMatchObject([pause]);
+  expect(custom.clients).toMatchObject({ count: plain.clients.count, isSteered: true });
+});
+
+test.each<[PlanRequest, Partial<PlanContext>, string, string]>([
+  [{ nodes: 2 }, {}, 'handovers', 'they need three replicas'],
+  [{ nemesis: ['kill'] }, {}, 'handovers', 'they need partition in --nemesis'],
+  [{ nemesis: ['sweep'] }, {}, 'handovers', 'not with --nemesis sweep'],
+  [{ nemesisAfter: 'write' }, {}, 'handovers', 'not with --nemesis-after'],
+  [{ ops: 500 }, {}, 'episodes', 'they need --ops 2000'],
+  [{ nemesis: ['steps'] }, {}, 'episodes', 'not with --nemesis steps'],
+  [{}, {}, 'disk steps', 'try --nemesis steps'],
+  [{}, { capabilities: { ...SUPPORTED, power: 'no FUSE' } }, 'disk steps', 'no FUSE'],
+])('with %j and %j, the plan says why it has no %s', async (flags, more, phase, obstacle) => {
+  const { omittedPhases = {}, faults } = await planOne({ ...ETCD, ...flags }, undefined, more);
+  expect(omittedPhases[phase]).toBe(obstacle);
+  const occurs = {
+    handovers: hasHandovers(faults),
+    episodes: faults.some(({ episode }) => episode),
+    'disk steps': faults.some(({ atStep }) => atStep),
+  };
+  for (const [name, isPlanned] of Object.entries(occurs))
+    expect(name in omittedPhases, name).toBe(!isPlanned);
+});
+
+test('the faults of a run with its own load only have times', async () => {
+  const more = { extensions: [{ timedAs: 'a suite' }] };
+  const { omittedPhases, faults } = await planOne(ETCD, undefined, more);
+  expect(omittedPhases?.['handovers']).toBe('not in a suite');
+  expect(listKinds(faults)).toEqual(DEFAULT_NEMESIS.toSorted());
+  expect(faults.filter((fault) => fault.episode || fault.sequence || fault.recoveryNs)).toEqual([]);
+});
+
+test('a run with power losses has all three phases', async () => {
+  const { omittedPhases, faults } = await planOne({ ...ETCD, nemesis: ['all,power'] });
+  expect(omittedPhases).toEqual({});
+  expect(faults.some(({ atStep, episode }) => atStep && episode)).toBe(true);
+});
 
 test.each(['all', 'swarm'])(
   '%s draws the same faults with and without disks and clocks',
-  (word) => {
-    const without = { disk: 'no', clock: 'no', power: 'no', corrupt: 'no' };
-    for (const seed of SEEDS) expect(plan(word, seed)).toEqual(plan(word, seed, without));
+  async (word) => {
+    const capabilities = { ...SUPPORTED, disk: 'no', clock: 'no', power: 'no', corrupt: 'no' };
+    const flags = { ...ETCD, nemesis: [word] };
+    expect(await drawFaults(flags, undefined, {}, 5)).toEqual(
+      await drawFaults(flags, undefined, { capabilities }, 5),
+    );
   },
 );
 
-test('a named kind runs beside all, and power:entries only by its own name', () => {
-  const faults = SEEDS.flatMap((seed) => plan('all,disk,power', seed));
-  const names = new Set(faults.map(({ kind, shape }) => `${kind}:${shape}`));
-  expect([...names]).toEqual(expect.arrayContaining(['disk:torn', 'power:all']));
-  expect(names).not.toContain('power:entries');
+test('a named kind runs beside all, and power:entries only by its own name', async () => {
+  const shapes = listShapes(
+    await drawFaults({ ...ETCD, nemesis: ['all,disk,power'], timeLimitS: 300 }, undefined, {}, 5),
+  );
+  expect(shapes).toEqual(expect.arrayContaining(['disk:torn', 'power:all']));
+  expect(shapes).not.toContain('power:entries');
 });
 
-test('all damage of a run affects one minority', () => {
-  for (const seed of SEEDS) {
-    const damaged = new Set(plan('corrupt', seed).flatMap(({ nodes }) => nodes));
-    expect([1, 2]).toContain(damaged.size);
-  }
+test('all damage of a run affects one minority', async () => {
+  for (const { faults } of await planSeeds({ ...ETCD, nodes: 5, nemesis: ['corrupt'] }))
+    expect([1, 2]).toContain(new Set(faults.flatMap(({ nodes }) => nodes)).size);
 });
 
-test('a single node gets disk errors, but has no minority to damage', () => {
-  expect(plan('disk:eio', 1, {}, ['n1'])).not.toEqual([]);
-  expect(() => plan('corrupt', 1, {}, ['n1'])).toThrow('not possible with 1 node');
+test('a single node gets disk errors, but has no minority to damage', async () => {
+  const plan = (word: string) => planOne({ ...ETCD, nodes: 1, nemesis: [word] });
+  expect((await plan('disk:eio')).faults).not.toEqual([]);
+  await expect(plan('corrupt')).rejects.toThrow('not possible with 1 node');
 });
 
-test('combined faults stay on one data node of a Compose project', () => {
+test('combined faults stay on one data node of a Compose project', async () => {
   const groups = [['db1', 'db2'], ['coordinator']];
-  const context = {
-    capabilities: fromKeys(FAULT_KINDS, () => true),
-    nemeses: new Map(),
-    subject: { target: {} },
-    operations: ['write'],
-    workload: { needs: ['write'], mix: {} },
-    services: { groups, aimed: groups.flat(), spared: [], data: groups[0] },
-  } as unknown as PlanContext;
-  const targets = SEEDS.map((seed) => {
-    const { schedule } = draw('combined', context, ['db1'], seed);
-    return [...new Set(schedule.faults.flatMap(({ nodes }) => nodes))].join();
-  });
-  expect(new Set(targets)).toEqual(new Set(groups[0]));
+  const services = { groups, aimed: groups.flat(), spared: [], data: ['db1', 'db2'] };
+  const more = { services, nodes: ['db1'] };
+  const plans = await planSeeds({ ...ETCD, nemesis: ['combined'] }, undefined, more);
+  const targets = plans.map(({ faults }) => [...new Set(faults.flatMap(({ nodes }) => nodes))]);
+  expect(new Set(targets.map(String))).toEqual(new Set(services.data));
 });
 
 test.each([
   ['none', 1],
   ['upgrade:random', undefined],
-])('--nemesis %s sets the order of a rolling upgrade', (word, leaderLast) => {
-  const subject = { target: { leader: () => {} } };
-  const context = {
-    capabilities: {},
-    nemeses: new Map(),
-    subject,
-    upgrade: {},
-  } as unknown as PlanContext;
-  const { words, schedule } = draw(word, context, NODES, 1);
-  expect(words).toEqual([word]);
-  expect(schedule.faults.map(({ params }) => params['leaderLast'])).toEqual(
-    NODES.map(() => leaderLast),
+])('--nemesis %s sets the order of a rolling upgrade', async (word, leaderLast) => {
+  const more = { upgrade: {} as never };
+  const { nemesis, faults, nodes } = await planOne({ ...ETCD, nemesis: [word] }, undefined, more);
+  expect(nemesis).toEqual([word]);
+  expect(faults.map(({ params }) => params['leaderLast'])).toEqual(nodes.map(() => leaderLast));
+  await expect(planOne({ ...ETCD, nemesis: ['upgrade:random'] })).rejects.toThrow(
+    'sets the order of a rolling upgrade',
   );
-  expect(() => plan('upgrade:random', 1)).toThrow('sets the order of a rolling upgrade');
 });
 
-test.each(['all', 'fitted', 'sweep', 'combined'])('%s numbers its faults in time order', (word) => {
-  const context = {
-    capabilities: fromKeys(FAULT_KINDS, () => true),
-    nemeses: new Map(),
-    subject: { target: {} },
-    operations: ['write'],
-    workload: { needs: ['write'], mix: {} },
-  } as unknown as PlanContext;
-  for (const seed of SEEDS) {
-    const { faults } = draw(word, context, NODES, seed).schedule;
-    expect(faults).not.toEqual([]);
-    expect(faults.toSorted((a, b) => a.atNs - b.atNs).map(({ id }) => id)).toEqual(
-      faults.map((_, i) => i + 1),
-    );
-  }
-});
+test.each(['all', 'fitted', 'sweep', 'combined'])(
+  '%s numbers its faults in time order',
+  async (word) => {
+    for (const { faults } of await planSeeds({ ...ETCD, nemesis: [word] })) {
+      expect(faults).not.toEqual([]);
+      expect(faults.toSorted((a, b) => a.atNs - b.atNs).map(({ id }) => id)).toEqual(
+        faults.map((_, i) => i + 1),
+      );
+    }
+  },
+);

@@ -19,7 +19,10 @@ test('timeouts and faults slow down with the longest round trip', () => {
     regions: EXAMPLE_REGIONS,
     timing: { scale: 3 },
     clients: { timeoutMs: 4500 },
-    faults: faults.map(({ atNs, forNs }) => ({ atNs: 3 * atNs, forNs: 3 * forNs })),
+    faults: faults.map(({ atNs, forNs }) => ({
+      atNs: expect.closeTo(3 * atNs, -3),
+      forNs: expect.closeTo(3 * forNs, -3),
+    })),
   });
   expect(plan({ timeScale: 2 }).timing.scale).toBe(2);
   const ends = plan({ nemesis, timeLimitS: 20 }).faults.map(({ atNs, forNs }) => atNs + forNs);

@@ -15,7 +15,8 @@ import { listUnmet } from './run-obligations.ts';
 
 function planFor(more: Partial<Plan> = {}, options: Partial<HandoverOptions> = {}): Plan {
   const period = { fromNs: 0, toNs: 3e9 };
-  const { faults, ...schedule } = buildHandoverSchedule(random(1), ['partition'], period, {
+  const { faults, ...schedule } = buildHandoverSchedule(random(1), period, {
+    kinds: ['partition'],
     replicas: NODES,
     bystanders: [],
     failoverNs: 1e9,

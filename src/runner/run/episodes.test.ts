@@ -3,10 +3,13 @@ import { TEST_SEED } from '../../base/cases.case.ts';
 import { prepareTest } from '../../extensions/extensions.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { simulatePlan } from '../../kv/simulate/simulate-plan.ts';
+import { KINDS } from '../../nemesis/kinds.ts';
 import { makePlan } from '../plan/make-plan.ts';
 import type { PlanRequest } from '../plan/plan-request.ts';
 import type { Plan } from '../plan/plan.ts';
-import { listUntestedEpisodes } from './episodes.ts';
+import { listUntestedPhases } from './episodes.ts';
+import type { FaultRecord } from './fault-record.ts';
+import { listUntestedFaults } from './untested-faults.ts';
 
 async function simulate(flags: PlanRequest, amend = (plan: Plan) => plan) {
   const { request, context } = await prepareTest({ runtime: 'sim', ...flags });
@@ -14,7 +17,10 @@ async function simulate(flags: PlanRequest, amend = (plan: Plan) => plan) {
   const { verdict, runRecord, history } = await simulatePlan(plan);
   const { faults } = runRecord;
   const actions = faults.filter(({ fault }) => fault.episode && !fault.accompanies);
-  const untested = listUntestedEpisodes(plan, faults, context);
+  // Simulated nodes have no disk steps.
+  const untested = listUntestedPhases(plan, faults, context).filter(
+    (each) => !each.startsWith('disk steps'),
+  );
   return { verdict, runRecord, events: history.events, faults, actions, untested };
 }
 
@@ -29,10 +35,11 @@ test.each(['raft', 'craq'])(
   async (protocol) => {
     const { verdict, events, faults, actions, untested } = await simulate({ protocol });
     expect([verdict.valid, untested]).toEqual([true, []]);
-    const outages = faults.filter(({ fault }) => !['link', 'messages'].includes(fault.kind));
+    const isOutage = ({ fault }: FaultRecord) => KINDS[fault.kind].leaderOutage !== undefined;
+    const outages = faults.filter(isOutage);
     const busy = actions.filter(({ startedBy }) => startedBy === 'busy');
     expect(busy.length).toBeGreaterThan(actions.length / 2);
-    for (const { startNs = 0 } of actions)
+    for (const { startNs = 0 } of actions.filter(isOutage))
       expect(outages.filter((each) => each.startNs! < startNs && each.endNs! > startNs)).toEqual(
         [],
       );
@@ -47,7 +54,9 @@ test('a fault that is aimed at the leader hits the node that was elected last', 
   const { runRecord, actions } = await simulate({ protocol: 'raft' });
   const elections = runRecord.changes.filter((change) => change.type === 'role' && change.of);
   const aimed = actions.filter(({ hitsLeader }) => hitsLeader);
-  expect(aimed.length).toBeGreaterThan(actions.length / 2);
+  expect(aimed.length).toBeGreaterThan(
+    actions.filter(({ fault }) => fault.episode?.leaders).length / 2,
+  );
   for (const { nodes, startNs } of aimed)
     expect(nodes).toEqual([elections.findLast(({ timeNs }) => timeNs <= startNs!)?.node]);
 });
@@ -87,4 +96,38 @@ test('each fault records why it started and ended', async () => {
     ]),
   );
   expect(causes.join()).not.toContain('undefined');
+});
+
+test('the phases that have an obstacle are listed as not tested', async () => {
+  const { request, context } = await prepareTest({ runtime: 'sim', nemesis: ['kill'] });
+  const plan = makePlan(request, TEST_SEED, context);
+  const { runRecord } = await simulatePlan(plan);
+  expect(listUntestedFaults(plan, runRecord.faults, context)).toEqual(
+    expect.arrayContaining([
+      'handovers (they need partition in --nemesis)',
+      expect.stringMatching(/^disk steps \(.+\)$/),
+    ]),
+  );
+});
+
+// Outages block the clients, so they could not reach a much higher rate.
+test('--rate is the mean rate of the handovers and of the episodes', async () => {
+  const rate = 10;
+  const { events, actions } = await simulate({
+    protocol: 'raft',
+    rate: `${rate}`,
+    timeLimitS: 90,
+    nodes: 3,
+  });
+  const invocations = events.filter(({ type }) => type === 'invoke');
+  const episodesNs = actions[0]!.startNs!;
+  for (const [fromNs, toNs] of [
+    [0, episodesNs],
+    [episodesNs, actions.at(-1)!.stopNs!],
+  ] as const) {
+    const { length } = invocations.filter(({ time }) => fromNs <= time && time < toNs);
+    const share = (length * 1e9) / (toNs - fromNs) / rate;
+    expect(share).toBeGreaterThan(0.8);
+    expect(share).toBeLessThan(1.1);
+  }
 });

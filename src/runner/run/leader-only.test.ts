@@ -84,7 +84,7 @@ function plan(seed: number, clients: Partial<Plan['clients']>, more: Partial<Pla
     leaderOnly: true,
     ops: 2000,
     faults: numberFaults(
-      buildHandoverSchedule(random(seed), ['partition'], period, options).faults,
+      buildHandoverSchedule(random(seed), period, { ...options, kinds: ['partition'] }).faults,
     ),
     clients: { count: 30, timeoutMs: 1500, pacing: 'handovers', ...clients },
     ...more,

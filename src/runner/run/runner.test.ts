@@ -4,8 +4,7 @@ import { random } from '../../base/random.ts';
 import { OnlineChecker } from '../../checkers/online/online-checker.ts';
 import { MapSystem, type MapOptions } from '../clients/map-system.case.ts';
 import type { Workload } from '../clients/workload.ts';
-import { buildSchedule } from '../../nemesis/schedules/classic-schedule.case.ts';
-import { parseNemesis } from '../../nemesis/nemesis.ts';
+import type { Fault, FaultKind } from '../../nemesis/fault.ts';
 import { openRecorder } from '../../history/recorder.ts';
 import rmw from '../../../workloads/rmw.ts';
 import type { System } from '../../cluster/system.ts';
@@ -16,13 +15,15 @@ import { planOf, runPlan } from './map-plan.case.ts';
 import { RunClock } from './run-clock.ts';
 import { measureAvailability } from './availability.ts';
 
-const CAPABILITIES = new MapSystem({ seed: 0, nodes: 1 }).capabilities;
 const JOINING = { state: 'joining' } as NodeStatus;
 
-function withFaults(nemesis: string): Partial<Plan> {
-  const options = { durationNs: undefined, intervalNs: undefined };
-  const mix = parseNemesis([nemesis]);
-  const { faults } = buildSchedule(random(1), mix, ['n1', 'n2', 'n3'], CAPABILITIES, options);
+/** Returns six faults of one node each, in which the kinds take turns. */
+function withFaults(...kinds: FaultKind[]): Partial<Plan> {
+  const faults = Array.from({ length: 6 }, (_, i): Fault => {
+    const times = { atNs: 0.5e9 + i * 2e9, forNs: 1e9 };
+    const selection = { nodes: [`n${1 + (i % 3)}`], links: [], params: {} };
+    return { id: i + 1, kind: kinds[i % kinds.length]!, shape: 'one', ...times, ...selection };
+  });
   return { faults, clients: { count: 5, timeoutMs: 1500, pacing: 'bursts' } };
 }
 
@@ -118,7 +119,7 @@ describe('a run with an online check', () => {
 
 describe('a run with faults', () => {
   test('records each fault before injecting it, and its effect after healing it', async () => {
-    const plan = planOf({ ...withFaults('partition,pause'), ops: 1000 });
+    const plan = planOf({ ...withFaults('partition', 'pause'), ops: 1000 });
     const { runRecord, history, system, samples } = await driveMap(plan);
     expect(system.injected.map(({ id }) => id)).toEqual(plan.faults.map(({ id }) => id));
     expect(runRecord.faults.every(({ bitten, stopNs }) => bitten && stopNs !== undefined)).toBe(
@@ -140,7 +141,7 @@ describe('a run with faults', () => {
   });
 
   test('retries a kind of fault that never took effect after all other faults', async () => {
-    const plan = planOf({ ...withFaults('pause,kill'), ops: 300 });
+    const plan = planOf({ ...withFaults('pause', 'kill'), ops: 300 });
     const kills = plan.faults.filter(({ kind }) => kind === 'kill');
     const ineffective = new Set(kills.map(({ id }) => id));
     const { runRecord, system } = await driveMap(plan, {}, (map) => {
@@ -291,7 +292,7 @@ test.each<[string, (system: System) => void]>([
   ['a cluster that does not settle', (system) => (system.settled = () => {})],
   ['a restart', (system) => (system.undo = () => {})],
 ])('an interruption ends the wait for %s, and the run cannot pass', async (_, tamper) => {
-  const plan = planOf({ ...withFaults('kill:one'), ops: 100_000 });
+  const plan = planOf({ ...withFaults('kill'), ops: 100_000 });
   const atNs = plan.faults[0]!.atNs + 1e6;
   const interrupt = (system: MapSystem, drive: Runner) => system.at(atNs, () => drive.interrupt());
   const patient = {
@@ -305,7 +306,7 @@ test.each<[string, (system: System) => void]>([
 });
 
 test('the limit of a round leaves the final checks their whole time', async () => {
-  const plan = planOf({ ...withFaults('kill:one'), ops: 100_000 });
+  const plan = planOf({ ...withFaults('kill'), ops: 100_000 });
   const atNs = plan.faults[0]!.atNs + 1e6;
   const limit = (system: MapSystem, drive: Runner) => system.at(atNs, () => drive.interrupt(true));
   const patient = { ...plan, final: { ...plan.final, rejoinMs: 60_000 } };
@@ -320,7 +321,7 @@ test('waits for a fault whose injection outlasts the time limit', async () => {
     const inject = system.inject.bind(system);
     system.inject = (...args) => void system.at(system.nowNs() + 20e9, () => inject(...args));
   };
-  const plan = planOf({ ...withFaults('kill:one'), timeLimitMs: 4000 });
+  const plan = planOf({ ...withFaults('kill'), timeLimitMs: 4000 });
   const { runRecord } = await driveMap(plan, {}, undefined, {}, delayInjections);
   expect(runRecord.faults[0]?.bitten).toBe(true);
 });

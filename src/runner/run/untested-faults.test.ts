@@ -28,11 +28,13 @@ function list(
     subject: { target },
   };
   const plan = { ...planWithHandovers(listHandovers(1)), ...more };
-  return listUntestedFaults(
+  const untested = listUntestedFaults(
     plan,
     faults as unknown as FaultRecord[],
     context as unknown as PlanContext,
   );
+  // These runs have no episodes, whose entries `episodes.test.ts` covers.
+  return untested.filter((entry) => !entry.startsWith('episodes'));
 }
 
 test('a missing delay is listed if the nodes have links', () => {

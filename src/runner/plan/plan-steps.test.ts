@@ -20,7 +20,7 @@ function createContext(changes: object): PlanContext {
     modes: [],
     subject: { target: DURABLE },
     operations: ['write'],
-    workload: { needs: ['write'], mix: {} },
+    workload: { needs: ['write'], mix: {}, checks: [] },
     extensions: [],
     ...changes,
   } as unknown as PlanContext;
