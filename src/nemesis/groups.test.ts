@@ -8,9 +8,14 @@ const ETCD = ['etcd1', 'etcd2', 'etcd3'];
 const ALL = [...DB, ...ETCD, 'proxy'];
 const LAYOUT: NodeGroups = { groups: [DB, ETCD, ['proxy']], aimed: ALL, spared: ['grafana'] };
 
-async function draw(nemesis: string, services = LAYOUT): Promise<Fault[]> {
+async function draw(nemesis: string, layout = LAYOUT): Promise<Fault[]> {
   const flags = { ...SYSTEM, nemesis: [nemesis], timeLimitS: 60, knobs: false };
-  const plans = await planSeeds(flags, undefined, { services, nodes: ['proxy'] }, 40);
+  const plans = await planSeeds(
+    flags,
+    undefined,
+    { services: { ...layout, jobs: [], copied: [] }, nodes: ['proxy'] },
+    40,
+  );
   return plans.flatMap(({ faults }) => faults);
 }
 
