@@ -10,8 +10,8 @@ import { runWork, type Work } from './work.ts';
 const NAMES = ['n1', 'n2', 'n3'];
 
 /** Creates an engine on a fake site, with helpers that return the final report of each call. */
-function lab(holdsTheDead = true) {
-  const at = new Lab(holdsTheDead);
+function lab() {
+  const at = new Lab();
   const engine = new FaultEngine(at);
   const report = (work: Work<FaultReport>): FaultReport => {
     let output: FaultReport | undefined;
@@ -47,14 +47,6 @@ describe('a node affected by two faults', () => {
     // n2 was already down when the second kill came, and that kill is the last to keep it down.
     expect(undo(2)).toMatchObject({ counters: { killed: 1, restarted: 2 } });
     expect(at.dead.size).toBe(0);
-  });
-
-  test('is kept down only by the kill that took effect in virtual time', () => {
-    const { at, inject, undo } = lab(false);
-    inject(kill(1, ['n2']));
-    inject(kill(2, ['n1', 'n2']));
-    expect(undo(1)).toMatchObject({ counters: { restarted: 1 } });
-    expect([...at.dead]).toEqual(['n1']);
   });
 
   test('resumes when the site decides, which receives the id of each pause', () => {

@@ -25,7 +25,6 @@ export function status(name: NodeName, overrides: Partial<NodeStatus> = {}): Nod
 }
 
 export class Lab implements FaultSite {
-  readonly keepsDeadNodesDown: boolean;
   readonly dead = new Set<NodeName>();
   /** The nodes that are running but not serving yet. */
   readonly starting = new Set<NodeName>();
@@ -42,10 +41,6 @@ export class Lab implements FaultSite {
   };
   readonly #timers: { readonly atUs: number; readonly done: () => void }[] = [];
   #nowUs = 0;
-
-  constructor(holdsTheDead = true) {
-    this.keepsDeadNodesDown = holdsTheDead;
-  }
 
   /** Advances the virtual clock. */
   pass(ms: number): void {

@@ -30,11 +30,6 @@ export interface FaultSite {
   readonly shutDown?: (node: NodeName) => Work<boolean>;
   /** Restarts a node with its existing disk. Yields false if it is already running. */
   start(node: NodeName): Work<boolean>;
-  /**
-   * Whether a kill also keeps down a node that was already dead. It is false in the simulator, where enabling it would
-   * change the behaviour of existing seeds.
-   */
-  readonly keepsDeadNodesDown: boolean;
   readonly links: LinkInjector;
   readonly programs: ProgramInjector;
   readonly members: Members;

@@ -26,7 +26,6 @@ export function createClusterFaultSite(context: FaultSiteContext): FaultSite {
   const { cluster, programs, members, config } = context;
   const { driver, linkFaults } = cluster;
   return {
-    keepsDeadNodesDown: true,
     nodes: () => cluster.infos.map(({ name }) => name),
     members,
     nowUs: () => performance.now() * 1000,

@@ -19,7 +19,6 @@ import type { SimulatedMembers } from './simulated-members.ts';
 import type { SimulatedNodes } from './simulated-nodes.ts';
 
 export class SimulatedFaultSite implements FaultSite {
-  readonly keepsDeadNodesDown = false;
   readonly members: SimulatedMembers;
   readonly links: LinkInjector;
   readonly programs: ProgramInjector;

@@ -218,14 +218,18 @@ describe('stored plans', () => {
     simulatePlan(plans.find((each) => each.name === name)?.plan as Plan);
 
   test.each([
-    // These two hashes are those of revision 5 of Raft and revision 6 of ZAB, which confirm a change before proposing it.
-    { name: 'unaware-of-removal', valid: true, traceHash: '268eca219214a468' },
-    { name: 'only-copy-of-removal', valid: true, traceHash: '3dbd940f39dd9ea5' },
-    // This hash is that of revision 4 of CRAQ, which chooses other views than the one that recorded the plan.
-    { name: 'stale-last-read', valid: true, traceHash: '7df2a60b956fdfb9' },
-    { name: 'stale-configuration', valid: true, traceHash: '0c62c03d5f0bb5d6' },
-  ])('$name replays unchanged and raises no false alarm', async ({ name, valid, traceHash }) => {
-    expect(await simulate(name)).toMatchObject({ verdict: { valid }, traceHash });
+    { name: 'unaware-of-removal', node: 'n4', state: 'left' },
+    { name: 'only-copy-of-removal', node: 'n2', state: 'left' },
+    { name: 'stale-last-read', node: 'n2', state: 'not-member' },
+    { name: 'stale-configuration', node: 'n1', state: 'joining' },
+  ])('$name: $node serves again after the state $state', async ({ name, node, state }) => {
+    const { verdict, runRecord } = await simulate(name);
+    const states = runRecord.changes.flatMap((change) =>
+      change.node === node && 'state' in change ? change.state : [],
+    );
+    expect(states).toContain(state);
+    expect(states.at(-1)).toBe('serving');
+    expect(verdict.valid).toBe(true);
   });
 
   test.each([

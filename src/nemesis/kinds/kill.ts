@@ -37,7 +37,6 @@ export const kill: FaultKindSpec = {
     const targets = active.nodes;
     active.down = targets;
     active.nodes = yield* forEachNode(active, (node) => site.kill(node));
-    if (!site.keepsDeadNodesDown) active.down = active.nodes;
     active.counters['killed'] = active.nodes.length;
     active.undo = function* () {
       // Healing also restarts the nodes that an earlier kill left down because this fault was still active.

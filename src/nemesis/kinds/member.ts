@@ -19,7 +19,7 @@ import type { FaultKindSpec } from '../kind.ts';
 import type { ActiveFault, FaultSite, Restorer } from '../fault-site.ts';
 import type { Link, Selector } from '../selection.ts';
 import { all, fromSync, startWork, type Work } from '../work.ts';
-import { describeProblem, DID_NOT_LEAVE, JOIN_TIMEOUT_MS } from './member-restoration.ts';
+import { describeProblem, DID_NOT_LEAVE } from './member-restoration.ts';
 
 type Change = (active: ActiveFault, site: FaultSite, restorer: Restorer) => Work<void>;
 
@@ -57,11 +57,7 @@ export const member: FaultKindSpec = {
   costs: (shape) =>
     shape === 'replace' ? 'memory' : shape === 'leave' || shape === 'remove' ? 'place' : 'nothing',
   proof: { joined: 1, left: 1, replaced: 1, emptied: 1 },
-  *begin(active, site, { restorer }) {
-    const work = begin(active, site, restorer);
-    // The built-in store orders concurrent requests by itself, and waiting would change its existing seeds.
-    yield* (yield* site.members.describe()).isBuiltIn ? work : restorer.exclusively(work);
-  },
+  begin: (active, site, { restorer }) => restorer.exclusively(begin(active, site, restorer)),
   shapes: {
     join: { draw: () => nodeSelection([]) },
     leave: {
@@ -149,10 +145,10 @@ function* leave(active: ActiveFault, site: FaultSite, restorer: Restorer): Work<
   active.nodes = names.filter((_, i) => leaveResults[i] === true);
   active.counters['left'] = active.nodes.length;
   // The target's error is read now, because it is cleared when the node rejoins.
-  const isRefused = active.nodes.length === 0 && !(yield* site.members.describe()).isBuiltIn;
+  const isRefused = active.nodes.length === 0;
   const refusal = isRefused && describeProblem(site.members, names[0] as NodeName, DID_NOT_LEAVE);
   active.undo = function* () {
-    yield* rejoin(active, site, restorer, names, active.nodes);
+    yield* rejoin(active, restorer, names, active.nodes);
     if (refusal) active.error ??= refusal;
   };
 }
@@ -161,7 +157,7 @@ function* replace(active: ActiveFault, site: FaultSite, restorer: Restorer): Wor
   const [oldNode, ...others] = active.nodes;
   if (oldNode === undefined || others.length > 0)
     throw new Error('expected exactly one node to replace');
-  const { returnsEmpty, isBuiltIn } = yield* site.members.describe();
+  const { returnsEmpty } = yield* site.members.describe();
   active.down = [oldNode];
   active.counters['killed'] = (yield* site.kill(oldNode)) ? 1 : 0;
   let name: NodeName;
@@ -179,13 +175,12 @@ function* replace(active: ActiveFault, site: FaultSite, restorer: Restorer): Wor
   active.undo = function* () {
     if (!replaced || !returnsEmpty) yield* site.start(oldNode);
     // A system may refuse the old node while another join is incomplete, as etcd does with a learner.
-    const isBlocking = !hasJoined && !isBuiltIn;
-    if (isBlocking) {
+    if (!hasJoined) {
       yield* restorer.restore();
       yield* removeTemporaryNode(active, site, restorer, name);
     }
-    yield* rejoin(active, site, restorer, [oldNode], replaced ? [oldNode] : []);
-    if (!isBlocking) yield* removeTemporaryNode(active, site, restorer, name);
+    yield* rejoin(active, restorer, [oldNode], replaced ? [oldNode] : []);
+    if (hasJoined) yield* removeTemporaryNode(active, site, restorer, name);
   };
 }
 
@@ -209,21 +204,12 @@ function* evict(active: ActiveFault, site: FaultSite): Work<boolean> {
 /** Readmits nodes, of which those in `left` are known to have been removed. */
 function* rejoin(
   active: ActiveFault,
-  { members }: FaultSite,
   restorer: Restorer,
   nodes: readonly NodeName[],
   left: readonly NodeName[],
 ): Work<void> {
-  if (!(yield* members.describe()).isBuiltIn) {
-    for (const node of nodes) restorer.removed.set(node, left.includes(node));
-    return yield* restore(active, restorer, nodes);
-  }
-  // A replica of the built-in store repeats its request through any outage.
-  const joined = yield* all(nodes.map((node) => members.join(node)));
-  const missing = nodes.filter((_, i) => joined[i] !== true);
-  active.counters['returned'] = nodes.length - missing.length;
-  if (missing.length > 0)
-    active.error = `${missing.join(' ')} did not rejoin within ${JOIN_TIMEOUT_MS / 1000} s`;
+  for (const node of nodes) restorer.removed.set(node, left.includes(node));
+  yield* restore(active, restorer, nodes);
 }
 
 /** Restores all members, and reports on the fault's own nodes. */
@@ -246,9 +232,7 @@ function* removeTemporaryNode(
   restorer: Restorer,
   node: NodeName,
 ): Work<void> {
-  // A node that fails to leave may remain a member. The built-in store evicts it, and a retry would change its seeds.
-  const { isBuiltIn } = yield* site.members.describe();
-  const hasLeft = yield* (isBuiltIn ? site.members : restorer).leave(node);
+  const hasLeft = yield* restorer.leave(node);
   const statuses = (yield* site.statuses()) ?? [];
   if (!hasLeft && !statuses.some(({ id, state }) => id !== nodeId(node) && state === 'serving')) {
     active.error ??= `${node} was not removed: no other node is serving, so it may have the only copy of the data`;
