@@ -2,7 +2,7 @@
  * A scene describes a small cluster, its clients and the user's interventions. It is one line of text in the page's
  * URL, and the same line produces the same steps everywhere.
  *
- *     protocol=hermes&nodes=3&seed=4&bug=published-rmw&do=12.kill.n1,30.restart.n1
+ *     protocol=hermes&revision=9&nodes=3&seed=4&bug=published-rmw&do=12.kill.n1,30.restart.n1
  */
 import { nodeId, nodeName } from '../../base/node-name.ts';
 import type { NodeId } from '../../base/operation.ts';
@@ -34,6 +34,8 @@ export interface RecordedTrace {
 
 export interface Scene {
   readonly protocol: string;
+  /** The revision of the protocol whose defaults apply. The default is the current one. */
+  readonly revision?: number | undefined;
   readonly nodes: number;
   readonly seed: number;
   /** The names of the injected bugs, including those that restore the published rules. */
@@ -59,9 +61,10 @@ export function formatScene(scene: Scene): string {
   const { protocol, nodes, seed, mode, bugs, acts, run, recorded } = scene;
   if (recorded !== undefined)
     return `told=${encodeURIComponent(JSON.stringify({ protocol, bugs, ...recorded }))}`;
+  const revision = scene.revision ?? getProtocol(protocol).revision;
   const parts = run
     ? [`run=${encodeURIComponent(formatRun(run))}`]
-    : [`protocol=${protocol}`, `nodes=${nodes}`, `seed=${seed}`];
+    : [`protocol=${protocol}`, `revision=${revision}`, `nodes=${nodes}`, `seed=${seed}`];
   if (mode !== undefined && run === undefined) parts.push(`mode=${mode}`);
   if (bugs.length > 0 && run === undefined) parts.push(`bug=${bugs.join(',')}`);
   if (acts.length > 0) parts.push(`do=${acts.map(formatIntervention).join(',')}`);
@@ -102,6 +105,8 @@ export function parseScene(text: string): Scene {
   const namedBugs = list('bug').map((bug) => getBug(protocol, bug).name);
   return {
     protocol: name,
+    // Links refer to steps by number, so one without a revision must keep the first defaults.
+    revision: parseInteger('revision', parts.get('revision') ?? '1', 1, protocol.revision),
     nodes: parseInteger('nodes', parts.get('nodes') ?? '3', MIN_SCENE_NODES, MAX_SCENE_NODES),
     seed: parseInteger('seed', parts.get('seed') ?? '1', 0, 2 ** 32),
     bugs: [...new Set([...publishedBugs, ...namedBugs])],

@@ -4,7 +4,7 @@ import { describeStep } from './describe-event.ts';
 import { formatScene, parseScene } from './scene.ts';
 import { Stage } from './stage.ts';
 
-const SCENE = 'protocol=hermes&nodes=3&seed=3&bug=commit-before-all-acks';
+const SCENE = 'protocol=hermes&revision=1&nodes=3&seed=3&bug=commit-before-all-acks';
 
 function played(text: string, frames: number): Stage {
   const stage = new Stage(parseScene(text));
@@ -54,8 +54,11 @@ test.each(['abd', 'craq', 'raft', 'paxos', 'zab', 'epaxos', 'gryff', 'wpaxos', '
   },
 );
 
-test.each(['protocol=nothing', 'nodes=99', 'bug=no-such', 'do=kill'])('rejects %s', (text) => {
-  expect(() => parseScene(text)).toThrow(
-    /Unknown protocol|expected an integer|has no bug|Invalid action/,
-  );
-});
+test.each(['protocol=nothing', 'nodes=99', 'revision=99', 'bug=no-such', 'do=kill'])(
+  'rejects %s',
+  (text) => {
+    expect(() => parseScene(text)).toThrow(
+      /Unknown protocol|expected an integer|has no bug|Invalid action/,
+    );
+  },
+);

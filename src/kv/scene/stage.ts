@@ -229,7 +229,10 @@ class SceneTrace extends WorldTrace {
   override released(): void {}
 }
 
-function buildConfig({ nodes, seed, mode, bugs }: Scene, protocol: Protocol): WorldConfig {
+function buildConfig(
+  { nodes, seed, mode, bugs, revision }: Scene,
+  protocol: Protocol,
+): WorldConfig {
   const injectedBugs = protocol.bugs.filter(({ name }) => bugs.includes(name));
   return {
     nodes,
@@ -238,8 +241,7 @@ function buildConfig({ nodes, seed, mode, bugs }: Scene, protocol: Protocol): Wo
     ...(mode !== undefined && { mode }),
     timing: scaledTiming(protocol),
     options: Object.assign({}, ...injectedBugs.map(({ options }) => options)),
-    // Links refer to steps by number and name no revision, so the options keep their first defaults.
-    revision: 1,
+    revision: revision ?? protocol.revision,
     keys: ['register'],
   };
 }

@@ -1,6 +1,7 @@
 /** Scene links refer to steps by number, so links from the first release must keep their meaning. */
 import { expect, test } from 'vitest';
-import { parseScene } from './scene.ts';
+import { getProtocol } from './get-protocol.ts';
+import { formatScene, parseScene } from './scene.ts';
 import { Stage } from './stage.ts';
 
 test.each([
@@ -14,4 +15,19 @@ test.each([
   const stage = new Stage(parseScene(`protocol=${protocol}&nodes=3&seed=1`));
   stage.reach(101);
   expect([stage.frames[20]?.at, stage.frames[100]?.at]).toEqual([twentieth, hundredth]);
+});
+
+test('a new link names the current revision, and an old link keeps the first', () => {
+  const old = parseScene('protocol=hermes&nodes=3&seed=1');
+  const scene = { ...old, revision: undefined };
+  const linked = parseScene(formatScene(scene));
+  expect(parseScene(formatScene(old)).revision).toBe(1);
+  expect(linked.revision).toBe(getProtocol('hermes').revision);
+  const [oldTimes, times, linkedTimes] = [old, scene, linked].map((each) => {
+    const stage = new Stage(each);
+    stage.reach(101);
+    return stage.frames.map(({ at }) => at);
+  });
+  expect(linkedTimes).toEqual(times);
+  expect(times).not.toEqual(oldTimes);
 });

@@ -62,10 +62,10 @@ test('stops eleven scenes at the step of the violation', async () => {
     stops[about] = Number(await page.getByRole('slider', { name: 'Step' }).inputValue());
   }
   expect(stops).toEqual({
-    'Acknowledged too early': 8,
+    'Acknowledged too early': 7,
     'Quorum too small': 7,
     'Stale reads': 11,
-    'Dirty read in a chain': 26,
+    'Dirty read in a chain': 5,
     F1: 12,
     F2: 12,
     F3: 15,

@@ -15,7 +15,15 @@ export function Setup({ scene, onChange }: SetupProps) {
   const bug = isPublished ? '' : (scene.bugs[0] ?? '');
   const nodes = scene.nodes || 3;
   const change = (part: Partial<Scene>): void =>
-    onChange({ ...scene, nodes, acts: [], run: undefined, recorded: undefined, ...part });
+    onChange({
+      ...scene,
+      nodes,
+      acts: [],
+      revision: undefined,
+      run: undefined,
+      recorded: undefined,
+      ...part,
+    });
   const defaultMode = protocol?.modes[0]?.name;
   const about = protocol?.bugs.find(({ name }) => name === bug)?.breaks;
   return (
