@@ -424,7 +424,7 @@ A benchmark in which requests are sent on a fixed schedule, whether or not earli
 hermes bench --rate 5000
 
 outage, gap, availability gap, recovery, back
-A period during which the clients of a running node are not served. The recovery time is measured from the end of a fault until all nodes serve again. With --verbose, the summary shows both for each kind of fault. In the Hermes protocol, the outage after a crash lasts until the node is suspected and its lease has expired. With --max-outage, a run is invalid if no client of any node was served for that long.
+A period during which the clients of a running node are not served. The recovery time is measured from the end of a fault until all nodes serve again. With --verbose, the summary shows both for each kind of fault. In the Hermes protocol, the outage after a crash lasts until the node is suspected and its lease has expired. With --max-outage, a run is invalid if no client of any node was served for that long, excluding the time in which hermes withholds a majority, plus one failover.
 outage       clients of n3 were not served for up to 3.49 s
 
 output, run directory

@@ -208,6 +208,24 @@ describe('the runs of a hunt raise no false alarm', () => {
   });
 });
 
+describe('--max-outage in a run with handovers', () => {
+  const request = { runtime: 'sim', nodes: 3, ops: 1000 };
+
+  test('passes a protocol that replaces its leader', async () => {
+    const { verdict, runRecord } = await run(1, { ...request, protocol: 'raft', maxOutageS: 5 });
+    expect(runRecord.faults.some(({ fault }) => fault.handover)).toBe(true);
+    expect(verdict.valid).toBe(true);
+  });
+
+  test('fails a system that never replaces its leader', async () => {
+    const { verdict } = await run(1, { ...request, protocol: 'solo', maxOutageS: 1.5 });
+    expect(verdict).toMatchObject({
+      valid: false,
+      anomalies: [{ type: 'outage', why: expect.stringContaining('excluded') }],
+    });
+  });
+});
+
 /** These plans were drawn by earlier versions of `--nemesis fitted`, and each once failed without an injected bug. */
 describe('stored plans', () => {
   const lines = readFileSync(new URL('stored-plans.jsonl', import.meta.url), 'utf8')

@@ -19,6 +19,7 @@ import { buildHeader } from '../../runner/plan/history-header.ts';
 import { decideRunVerdict, mustServe } from '../../runner/run/run-verdict.ts';
 import { logVerdicts, compilePatterns } from '../../checkers/analyze/log-patterns.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
+import { findLongOutage } from '../../runner/run/long-outage.ts';
 import { RunClock } from '../../runner/run/run-clock.ts';
 import { simulatedSystem } from './simulated-system.ts';
 import { loadWorkload } from '../../runner/setup/user-modules.ts';
@@ -103,6 +104,7 @@ export async function simulatePlan(
         allowMissingFaults: options.allowMissingFaults ?? true,
         owedFaults: plan.owedFaults,
         mustServe: mustServe(plan),
+        outage: findLongOutage(plan, history.events, runRecord.faults),
       },
     ),
     failure: world.failure,

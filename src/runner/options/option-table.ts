@@ -469,7 +469,7 @@ export const PLAN_OPTIONS = {
     flag: 'max-outage',
     type: NUMBER,
     group: 'FAULT',
-    help: 'fail the run if no client was served for this many seconds',
+    help: 'fail the run if a connected majority serves no client for this many seconds',
     inCompose: true,
   },
   nemesisIntervalS: {

@@ -14,6 +14,7 @@ import { planCaveat, planExpectations, planPanicPatterns } from './plan-checks.t
 import { planClientCount, planClients, planPacing } from './plan-clients.ts';
 import { planFlags, planNodes, planOptions } from './plan-cluster.ts';
 import { isLeaderOnly, type PlanContext } from './plan-context.ts';
+import { planTimeUnit } from './plan-failover.ts';
 import { planFaults, planOutlast } from './plan-faults.ts';
 import { applyKnobs, formatKnob, isTemporary, planKnobs } from './plan-knobs.ts';
 import { planMinOps, planOps, planTimeLimit } from './plan-limits.ts';
@@ -101,7 +102,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     ...planMinOps(request, context, nemesis, pacing),
     timeLimitMs: planTimeLimit(request, context, nemesis),
     ...(nemesis.untilHealed && { untilHealed: true }),
-    ...planMaxOutage(request),
+    ...planMaxOutage(request, context),
     ...planOutlast(request, context),
     nemesis: nemesis.words,
     faults,
@@ -124,9 +125,15 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
   return Object.freeze(addFinalTour(amended, nemesis.handovers, context));
 }
 
-function planMaxOutage({ maxOutageS }: PlanRequest): Pick<Plan, 'maxOutageMs'> {
-  if (maxOutageS === undefined) return {};
-  return { maxOutageMs: requirePositive('--max-outage', maxOutageS) * 1000 };
+function planMaxOutage(
+  request: PlanRequest,
+  context: PlanContext,
+): Pick<Plan, 'maxOutageMs' | 'failoverMs'> {
+  if (request.maxOutageS === undefined) return {};
+  return {
+    maxOutageMs: requirePositive('--max-outage', request.maxOutageS) * 1000,
+    failoverMs: planTimeUnit(request, context),
+  };
 }
 
 function planSimulation(

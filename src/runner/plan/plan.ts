@@ -189,6 +189,8 @@ export interface Plan {
   readonly untilHealed?: true;
   /** The run is invalid if no client was served for this long. */
   readonly maxOutageMs?: number;
+  /** The time that `maxOutageMs` excludes after each period in which hermes withholds a majority. */
+  readonly failoverMs?: number;
   /** The timeouts and leases of a third-party system are assumed to last this long, so a fault should outlast it. */
   readonly outlastMs?: number;
   /** The requested faults, in the syntax of `--nemesis`. */

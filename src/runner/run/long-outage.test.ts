@@ -46,10 +46,29 @@ test('a mismatch is a response', () => {
   expect(measureAvailability(events, [], []).longestGapMs).toBe(1000);
 });
 
-test('a kill is an outage if it keeps the clients from sending their remaining operations', () => {
+test('an outage follows a kill that keeps the clients from sending their remaining operations', () => {
   const kill = record('kill', nodes);
-  expect(outageMs(history([0, 1], [8, 9]), [kill])).toBe(7000);
-  expect(outageMs(history([0, 1], [8, 9]), [kill], 1)).toBeUndefined();
+  expect(outageMs(history([0, 1], [11, 12]), [kill])).toBe(10_000);
+  expect(outageMs(history([0, 1], [11, 12]), [kill], 1)).toBeUndefined();
+});
+
+test('the time without a majority and one failover do not count, and the message says so', () => {
+  const plan = { maxOutageMs: 3000, failoverMs: 1000, ops: 9, nodes };
+  const find = (servedS: number, stopped: string[]) =>
+    findLongOutage(plan, history([0, 1], [2, servedS, undefined, { node: 'n3' }]), [
+      record('kill', stopped),
+    ]);
+  expect(find(10.9, ['n1', 'n2'])).toBeUndefined();
+  expect(find(12, ['n1', 'n2'])).toMatchObject({
+    why: expect.stringContaining('Of this, 4.00 s count. The other 6.00 s are excluded'),
+    detail: { outageMs: 10_000, excludedMs: 6000 },
+  });
+  expect(find(6, ['n1'])?.why).toContain('No time is excluded');
+});
+
+test('a long outage that is excluded does not hide a shorter one that counts', () => {
+  const events = history([0, 1], [2, 7.5], [10, 14]);
+  expect(outageMs(events, [record('pause', nodes)])).toBe(4000);
 });
 
 const ON_N2 = { node: 'n2' };
@@ -70,13 +89,13 @@ test.each([
     const idle = history([0, 1, undefined, ON_N2], [1.9, 3, 'timeout'], [8, 9, undefined, ON_N2]);
     expect(outageMs(idle, [fault])).toBeUndefined();
     expect(outageMs(idle)).toBe(7100);
-    expect(outageMs(history([0, 1], [3, 4, 'timeout', ON_N2], [8, 9]), [fault])).toBe(6000);
+    expect(outageMs(history([0, 1], [3, 4, 'timeout', ON_N2], [11, 12]), [fault])).toBe(9000);
   },
 );
 
 test('a request starts an outage if overlapping faults stop every node that has clients', () => {
-  const events = history([0, 1, undefined, ON_N2], [3, 4, 'timeout'], [8, 9]);
-  expect(outageMs(events, [record('pause', ['n1']), record('kill', ['n2'])])).toBe(6000);
+  const events = history([0, 1, undefined, ON_N2], [3, 4, 'timeout'], [11, 12]);
+  expect(outageMs(events, [record('pause', ['n1']), record('kill', ['n2'])])).toBe(9000);
 });
 
 test('a request to a node that is down starts an outage if a client of another node is waiting too', () => {

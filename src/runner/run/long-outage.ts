@@ -6,12 +6,14 @@ import { isResponse } from '../../base/outcomes.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { isRolling } from '../../nemesis/constraints.ts';
-import { getShapeSpec, KINDS } from '../../nemesis/kinds.ts';
 import type { Classify } from '../clients/updates.ts';
 import type { Plan } from '../plan/plan.ts';
-import type { FaultRecord } from './fault-record.ts';
-
-type TimedFault = Pick<FaultRecord, 'fault' | 'nodes' | 'links' | 'startNs' | 'endNs' | 'stopNs'>;
+import {
+  findWithheldPeriods,
+  listClientNodes,
+  listStopped,
+  type TimedFault,
+} from './withheld-majority.ts';
 
 /** A period in which a fault keeps some nodes from serving, even in a correct system. */
 interface Downtime extends Interval {
@@ -28,22 +30,41 @@ export interface UpdateStall {
   readonly fault: number | null;
 }
 
-/** Returns an anomaly if an outage reached the plan's limit. A time in which the clients were merely idle is no outage. */
+/**
+ * Returns an anomaly if an outage reached the plan's limit. A time in which the clients were merely idle is no outage,
+ * and a time in which hermes withheld a majority does not count.
+ */
 export function findLongOutage(
-  plan: Pick<Plan, 'maxOutageMs' | 'ops' | 'nodes' | 'leaderOnly'>,
+  plan: Pick<Plan, 'maxOutageMs' | 'failoverMs' | 'ops' | 'nodes' | 'services' | 'leaderOnly'>,
   events: readonly HistoryEvent[],
   faults: readonly TimedFault[],
 ): Anomaly | undefined {
-  const { maxOutageMs } = plan;
+  const { maxOutageMs, failoverMs = 0 } = plan;
   if (maxOutageMs === undefined) return undefined;
-  const { fromNs, toNs } = findLongestWait(plan, events, faults, (invocation, completion) => ({
+  const withheld = new IntervalIndex(findWithheldPeriods(plan, events, faults, failoverMs * 1e6));
+  const measure = (wait: Interval): number =>
+    withheld
+      .findOverlapping(wait)
+      .reduce(
+        (ns, { fromNs, toNs }) => ns - (Math.min(toNs, wait.toNs) - Math.max(fromNs, wait.fromNs)),
+        measureLength(wait),
+      );
+  const classify: Classifier = (invocation, completion) => ({
     waits: true,
     isServed: completion !== undefined && isResponse(invocation.f, completion),
-  }));
-  const outageMs = Math.round((toNs - fromNs) / 1e6);
-  if (outageMs < maxOutageMs) return undefined;
-  const why = `No client was served for ${duration(outageMs)}, beginning ${formatSeconds(fromNs, 1)} into the run. --max-outage is ${duration(maxOutageMs)}.`;
-  return { type: 'outage', why, operations: [], detail: { outageMs, fromNs } };
+  });
+  const longest = findLongestWait(plan, events, faults, classify, measure);
+  const countedMs = Math.round(measure(longest) / 1e6);
+  if (countedMs < maxOutageMs) return undefined;
+  const { fromNs } = longest;
+  const outageMs = Math.round(measureLength(longest) / 1e6);
+  const excludedMs = outageMs - countedMs;
+  const exclusion =
+    excludedMs > 0
+      ? `Of this, ${duration(countedMs)} count. The other ${duration(excludedMs)} are excluded, because hermes withheld a majority, or had done so within one failover (${duration(failoverMs)}).`
+      : 'No time is excluded, because hermes left a majority running and connected.';
+  const why = `No client was served for ${duration(outageMs)}, beginning ${formatSeconds(fromNs, 1)} into the run. ${exclusion} --max-outage is ${duration(maxOutageMs)}.`;
+  return { type: 'outage', why, operations: [], detail: { outageMs, excludedMs, fromNs } };
 }
 
 /** Reads and mismatches may be served locally while every update is blocked, so they do not end a stall. */
@@ -79,18 +100,23 @@ type Classifier = (
   completion: HistoryEvent | undefined,
 ) => { readonly waits: boolean; readonly isServed: boolean };
 
+function measureLength({ fromNs, toNs }: Interval): number {
+  return toNs - fromNs;
+}
+
 function findLongestWait(
   plan: Pick<Plan, 'ops' | 'nodes' | 'leaderOnly'>,
   events: readonly HistoryEvent[],
   faults: readonly TimedFault[],
   classify: Classifier,
+  measure: (wait: Interval) => number = measureLength,
 ): Interval {
   const { ops, nodes } = plan;
   const refusals = findRefusals(plan, events, faults);
-  const clientNodes = [...new Set(events.flatMap(({ node }) => node ?? []))];
+  const clientNodes = listClientNodes(events);
   const downtimes = indexDowntimes(faults, nodes);
   const stopsAll = (fault: TimedFault): boolean =>
-    silences(fault) && clientNodes.every((node) => listStopped(fault).includes(node));
+    clientNodes.length > 0 && clientNodes.every((node) => listStopped(fault).includes(node));
   const stops = new IntervalIndex(
     faults
       .filter(stopsAll)
@@ -100,6 +126,7 @@ function findLongestWait(
   /** For each node, the time until which the requests that it has received so far are waiting. */
   const waitsUntilNs = new Map<NodeName | undefined, number>();
   let longest: Interval = { fromNs: 0, toNs: 0 };
+  let longestNs = 0;
   let invoked = 0;
   let servedNs = 0;
   let fromNs: number | undefined;
@@ -122,8 +149,11 @@ function findLongestWait(
     if (type === 'invoke') invoked++;
     const isServed = type !== 'invoke' && classify(partner ?? event, event).isServed;
     if (!isServed && i < events.length - 1) continue;
-    if (fromNs !== undefined && time - fromNs > longest.toNs - longest.fromNs)
-      longest = { fromNs, toNs: time };
+    if (fromNs !== undefined && time - fromNs > longestNs) {
+      const wait = { fromNs, toNs: time };
+      const lengthNs = measure(wait);
+      if (lengthNs > longestNs) [longest, longestNs] = [wait, lengthNs];
+    }
     fromNs = undefined;
     servedNs = time;
   }
@@ -201,15 +231,7 @@ function findDowntime(record: TimedFault, allNodes: readonly NodeName[]): Downti
     const peers = new Set(links.filter((link) => link.includes(node)).flat());
     return fault.kind === 'partition' && peers.size - 1 >= allNodes.length / 2;
   };
-  const nodes = silences(record) ? listStopped(record) : allNodes.filter(isCutOff);
+  const stopped = listStopped(record);
+  const nodes = stopped.length > 0 ? stopped : allNodes.filter(isCutOff);
   return [{ fromNs: startNs, toNs: stopNs, nodes, isRolling: isRolling(fault) }];
-}
-
-/** Lists the nodes that a fault stops for its whole duration. */
-function listStopped(record: TimedFault): readonly NodeName[] {
-  return silences(record) && !isRolling(record.fault) ? record.nodes : [];
-}
-
-function silences({ fault }: TimedFault): boolean {
-  return (KINDS[fault.kind].silences ?? getShapeSpec(fault)?.silences) === true;
 }
