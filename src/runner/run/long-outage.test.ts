@@ -21,6 +21,7 @@ function history(
 }
 
 const nodes = ['n1', 'n2', 'n3'];
+const ON_N2 = { node: 'n2' };
 
 /** Returns a fault that lasts from the second to the seventh second. */
 function record(kind: string, affected: string[], links: [string, string][] = []) {
@@ -34,6 +35,9 @@ const outageMs = (
   ops = 9,
 ) => findLongOutage({ maxOutageMs: 3000, ops, nodes }, events, faults)?.detail?.['outageMs'];
 
+const stallMs = (events: HistoryEvent[], faults: ReturnType<typeof record>[], ops = 9) =>
+  findUpdateStall({ ops, nodes }, events, faults, createClassifier({}))?.lengthMs;
+
 test('an outage lasts from the first unserved request to the next response', () => {
   expect(outageMs(history([0, 1], [2, 4, 'timeout'], [5, 6]))).toBe(4000);
   expect(outageMs(history([0, 1], [2, 9, 'timeout']))).toBe(7000);
@@ -46,10 +50,20 @@ test('a mismatch is a response', () => {
   expect(measureAvailability(events, [], []).longestGapMs).toBe(1000);
 });
 
-test('an outage follows a kill that keeps the clients from sending their remaining operations', () => {
-  const kill = record('kill', nodes);
-  expect(outageMs(history([0, 1], [11, 12]), [kill])).toBe(10_000);
-  expect(outageMs(history([0, 1], [11, 12]), [kill], 1)).toBeUndefined();
+test('a kill is a stall if it keeps the clients from sending their remaining operations', () => {
+  expect(stallMs(history([0, 1], [8, 9]), [record('kill', nodes)])).toBe(7000);
+  expect(stallMs(history([0, 1], [8, 9]), [record('kill', nodes)], 1)).toBe(1000);
+});
+
+test('the time in which the load is idle, or reaches only stopped nodes, does not count', () => {
+  const plan = { maxOutageMs: 3000, ops: 9, nodes };
+  expect(outageMs(history([0, 1, 'timeout'], [8, 9]))).toBeUndefined();
+  expect(findLongOutage(plan, history([0, 3, 'timeout'], [8, 9]), [])?.why).toContain(
+    '4.00 s count, which excludes 5.00 s in which the majority had no requests',
+  );
+  const events = history([0, 1, 'timeout', ON_N2], [2.5, 6.5, 'timeout'], [8, 9, undefined, ON_N2]);
+  expect(outageMs(events, [record('pause', ['n1'])])).toBeUndefined();
+  expect(outageMs(events, [record('pause', ['n3'])])).toBe(9000);
 });
 
 test('the time without a majority and one failover do not count, and the message says so', () => {
@@ -60,7 +74,9 @@ test('the time without a majority and one failover do not count, and the message
     ]);
   expect(find(10.9, ['n1', 'n2'])).toBeUndefined();
   expect(find(12, ['n1', 'n2'])).toMatchObject({
-    why: expect.stringContaining('Of this, 4.00 s count. The other 6.00 s are excluded'),
+    why: expect.stringContaining(
+      'Of this, 4.00 s count, which excludes 6.00 s in which hermes withheld',
+    ),
     detail: { outageMs: 10_000, excludedMs: 6000 },
   });
   expect(find(6, ['n1'])?.why).toContain('No time is excluded');
@@ -70,8 +86,6 @@ test('a long outage that is excluded does not hide a shorter one that counts', (
   const events = history([0, 1], [2, 7.5], [10, 14]);
   expect(outageMs(events, [record('pause', nodes)])).toBe(4000);
 });
-
-const ON_N2 = { node: 'n2' };
 
 test.each([
   record('kill', ['n1']),
@@ -84,18 +98,18 @@ test.each([
     ],
   ),
 ])(
-  'a request to a node under $fault.kind starts no outage while the other clients are idle',
+  'a request to a node under $fault.kind starts no wait while the other clients are idle',
   (fault) => {
     const idle = history([0, 1, undefined, ON_N2], [1.9, 3, 'timeout'], [8, 9, undefined, ON_N2]);
-    expect(outageMs(idle, [fault])).toBeUndefined();
-    expect(outageMs(idle)).toBe(7100);
-    expect(outageMs(history([0, 1], [3, 4, 'timeout', ON_N2], [11, 12]), [fault])).toBe(9000);
+    expect(stallMs(idle, [fault])).toBe(1000);
+    expect(stallMs(idle, [])).toBe(7100);
+    expect(stallMs(history([0, 1], [3, 4, 'timeout', ON_N2], [8, 9]), [fault])).toBe(6000);
   },
 );
 
-test('a request starts an outage if overlapping faults stop every node that has clients', () => {
-  const events = history([0, 1, undefined, ON_N2], [3, 4, 'timeout'], [11, 12]);
-  expect(outageMs(events, [record('pause', ['n1']), record('kill', ['n2'])])).toBe(9000);
+test('a request starts a wait if overlapping faults stop every node that has clients', () => {
+  const events = history([0, 1, undefined, ON_N2], [3, 4, 'timeout'], [8, 9]);
+  expect(stallMs(events, [record('pause', ['n1']), record('kill', ['n2'])])).toBe(6000);
 });
 
 test('a request to a node that is down starts an outage if a client of another node is waiting too', () => {
@@ -149,7 +163,7 @@ test('the workload decides which operations end a stall', () => {
 });
 
 test("if only the leader serves, a follower's refusal starts an outage only while the leader is down", () => {
-  const events = history([0, 1], [3, 3.1, 'NOTSERVING', { node: 'n2' }], [8, 9]);
+  const events = history([0, 1], [3, 6, 'NOTSERVING', { node: 'n2' }], [8, 9]);
   const plan = { maxOutageMs: 3000, ops: 3, nodes, leaderOnly: true } as const;
   expect(findLongOutage(plan, events, [])).toBeUndefined();
   expect(findLongOutage(plan, events, [record('kill', ['n3'])])).toBeUndefined();

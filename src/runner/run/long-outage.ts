@@ -30,6 +30,9 @@ export interface UpdateStall {
   readonly fault: number | null;
 }
 
+/** A client retries within two seconds, even without a connection, so a longer gap between requests means that the load is idle. */
+const MAX_RETRY_GAP_NS = 2.5e9;
+
 /**
  * Returns an anomaly if an outage reached the plan's limit. A time in which the clients were merely idle is no outage,
  * and a time in which hermes withheld a majority does not count.
@@ -42,13 +45,10 @@ export function findLongOutage(
   const { maxOutageMs, failoverMs = 0 } = plan;
   if (maxOutageMs === undefined) return undefined;
   const withheld = new IntervalIndex(findWithheldPeriods(plan, events, faults, failoverMs * 1e6));
+  const demand = new IntervalIndex(findDemand(plan, events, faults));
   const measure = (wait: Interval): number =>
-    withheld
-      .findOverlapping(wait)
-      .reduce(
-        (ns, { fromNs, toNs }) => ns - (Math.min(toNs, wait.toNs) - Math.max(fromNs, wait.fromNs)),
-        measureLength(wait),
-      );
+    sumLengths(intersect(demand, wait)) -
+    sumLengths(intersect(demand, wait).flatMap((part) => intersect(withheld, part)));
   const classify: Classifier = (invocation, completion) => ({
     waits: true,
     isServed: completion !== undefined && isResponse(invocation.f, completion),
@@ -59,9 +59,17 @@ export function findLongOutage(
   const { fromNs } = longest;
   const outageMs = Math.round(measureLength(longest) / 1e6);
   const excludedMs = outageMs - countedMs;
+  const withheldMs = Math.round(sumLengths(intersect(withheld, longest)) / 1e6);
+  const idleMs = excludedMs - withheldMs;
+  const reasons = [
+    withheldMs > 0 &&
+      `${duration(withheldMs)} in which hermes withheld a majority or had done so within one failover (${duration(failoverMs)})`,
+    // Rounding alone may leave a millisecond.
+    idleMs > 1 && `${duration(idleMs)} in which the majority had no requests`,
+  ].filter(Boolean);
   const exclusion =
-    excludedMs > 0
-      ? `Of this, ${duration(countedMs)} count. The other ${duration(excludedMs)} are excluded, because hermes withheld a majority, or had done so within one failover (${duration(failoverMs)}).`
+    reasons.length > 0
+      ? `Of this, ${duration(countedMs)} count, which excludes ${reasons.join(', and ')}.`
       : 'No time is excluded, because hermes left a majority running and connected.';
   const why = `No client was served for ${duration(outageMs)}, beginning ${formatSeconds(fromNs, 1)} into the run. ${exclusion} --max-outage is ${duration(maxOutageMs)}.`;
   return { type: 'outage', why, operations: [], detail: { outageMs, excludedMs, fromNs } };
@@ -102,6 +110,41 @@ type Classifier = (
 
 function measureLength({ fromNs, toNs }: Interval): number {
   return toNs - fromNs;
+}
+
+function sumLengths(intervals: readonly Interval[]): number {
+  return intervals.reduce((ns, interval) => ns + measureLength(interval), 0);
+}
+
+function intersect(index: IntervalIndex<Interval>, period: Interval): Interval[] {
+  return index.findOverlapping(period).map(({ fromNs, toNs }) => ({
+    fromNs: Math.max(fromNs, period.fromNs),
+    toNs: Math.min(toNs, period.toNs),
+  }));
+}
+
+/** Returns the disjoint periods in which clients were sending requests to nodes that could be expected to serve them. */
+function findDemand(
+  plan: Pick<Plan, 'nodes' | 'leaderOnly'>,
+  events: readonly HistoryEvent[],
+  faults: readonly TimedFault[],
+): Interval[] {
+  const refusals = findRefusals(plan, events, faults);
+  const downtimes = indexDowntimes(faults, plan.nodes);
+  const partners = pairEvents(events);
+  const periods: { fromNs: number; toNs: number }[] = [];
+  for (const [i, event] of events.entries()) {
+    const { type, time: fromNs, node = '' } = event;
+    if (type !== 'invoke' || refusals.has(event)) continue;
+    const request = { fromNs, toNs: partners[i]?.time ?? Infinity };
+    const down = downtimes.findOverlapping(request).find(({ nodes }) => nodes.includes(node));
+    const toNs = down?.fromNs ?? request.toNs;
+    if (toNs < fromNs) continue;
+    const last = periods.at(-1);
+    if (last === undefined || fromNs - last.toNs > MAX_RETRY_GAP_NS) periods.push({ fromNs, toNs });
+    else last.toNs = Math.max(last.toNs, toNs);
+  }
+  return periods;
 }
 
 function findLongestWait(
