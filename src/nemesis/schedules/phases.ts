@@ -43,7 +43,7 @@ const MIN_FAILOVERS = 8;
 /** The least length of the handovers, unless `MIN_FAILOVERS` take longer. */
 const HANDOVERS_NS = 16e9;
 /** The planned length of the episodes that follow them, in failovers. */
-const EPISODE_FAILOVERS = 10;
+const EPISODE_FAILOVERS = 8;
 /** The episodes get this share of the time by which a limit exceeds one round of handovers, if a few of their faults fit. */
 const EPISODES_SHARE = 0.75;
 const MIN_EPISODE_FAILOVERS = 4;
