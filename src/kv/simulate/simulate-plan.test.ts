@@ -221,7 +221,7 @@ describe('--max-outage in a run with handovers', () => {
     const { verdict } = await run(1, { ...request, protocol: 'solo', maxOutageS: 1.5 });
     expect(verdict).toMatchObject({
       valid: false,
-      anomalies: [{ type: 'outage', why: expect.stringContaining('excluded') }],
+      anomalies: [{ type: 'outage', why: expect.stringContaining('hermes withheld a majority') }],
     });
   });
 });
