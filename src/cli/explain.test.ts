@@ -54,7 +54,7 @@ test('explains every label of a summary, even if a term or a command has its nam
 });
 
 test.each([
-  ['sweep', ['In --nemesis, sweep is a schedule', 'frees the records of deleted keys']],
+  ['sweep', ['In --nemesis, sweep is a preset', 'frees the records of deleted keys']],
   ['round', ['One part of a hunt', 'In a benchmark']],
 ])('explains each meaning of %s', async (term, meanings) => {
   for (const spelling of [term, `${term}s`]) {

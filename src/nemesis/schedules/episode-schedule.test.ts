@@ -8,6 +8,7 @@ import {
   planOne,
   planSeeds,
 } from '../../runner/plan/make-plan.case.ts';
+import type { PlanContext } from '../../runner/plan/plan-context.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { findViolation, killsNodes } from '../constraints.ts';
@@ -188,7 +189,9 @@ test('a fixed leader is never removed', async () => {
 });
 
 test('all nodes restart with the defaults once, at the end of an episode', async () => {
-  for (const { faults, nodes } of (await planSeeds(ETCD)).filter((plan) => plan.temporaryKnobs)) {
+  const plans = (await planSeeds(ETCD)).filter((plan) => plan.temporaryKnobs);
+  expect(plans).not.toEqual([]);
+  for (const { faults, nodes } of plans) {
     const [restart, ...others] = faults.filter(restoresDefaults);
     expect([restart?.nodes, others]).toEqual([nodes, []]);
     const episode = faults.filter((fault) => fault.episode?.number === restart?.episode?.number);
@@ -278,6 +281,7 @@ describe('the last copy of the data', () => {
         (word) => ({ nemesis: [word] }),
       ),
       { nemesis: ['kill:majority,partition'] },
+      { nemesis: ['kill:[one,minority,rolling,leader],partition'] },
       { nemesis: ['kill:[rolling,leader],partition:[leader,halves],pause,member'] },
       { nemesis: ['fitted,kill:majority,pause,partition'] },
       { nemesis: ['classic'], adaptive: true },
@@ -285,7 +289,7 @@ describe('the last copy of the data', () => {
       { nemesisAfter: 'write' },
     ])('with %j', async (flags) => {
       const plans: Plan[] = [];
-      for (const nodes of flags.nemesis?.[0]?.includes('majority') ? [3, 4, 5] : [2, 3, 4, 5])
+      for (const nodes of /majority|minority/.test(`${flags.nemesis}`) ? [3, 4, 5] : [2, 3, 4, 5])
         for (const timeLimitS of [undefined, 2, 90])
           plans.push(
             ...(await planSeeds({ ...ETCD, ...flags, nodes, timeLimitS }, declarations, {}, 4)),
@@ -294,8 +298,10 @@ describe('the last copy of the data', () => {
       expect(plans.some(({ faults }) => faults.some(killsNodes))).toBe(true);
     });
 
-    test('in a run that keeps its planned times', async () => {
-      const more = { extensions: [{ timedAs: 'a suite' }] };
+    test.each<Partial<PlanContext>>([
+      { extensions: [{ timedAs: 'a suite' }] },
+      { extensions: [{ timedAs: 'a suite' }], dynamicQuorum: true },
+    ])('in a run that keeps its planned times: %j', async (more) => {
       const plans = await planSeeds({ ...ETCD, timeLimitS: 90 }, declarations, more);
       expect(plans.flatMap((plan) => findRisk(plan) ?? [])).toEqual([]);
       expect(plans.every(({ faults }) => faults.some(killsNodes))).toBe(true);

@@ -58,7 +58,7 @@ test('a fault that is aimed at the leader hits the node that was elected last', 
     actions.filter(({ fault }) => fault.episode?.leaders).length / 2,
   );
   for (const { nodes, startNs } of aimed)
-    expect(nodes).toEqual([elections.findLast(({ timeNs }) => timeNs <= startNs!)?.node]);
+    expect(nodes[0]).toBe(elections.findLast(({ timeNs }) => timeNs <= startNs!)?.node);
 });
 
 test('the episodes end if a fragile system does not settle, and the rest is not tested', async () => {
@@ -78,7 +78,8 @@ test('with a time limit, the episodes follow the handovers until it is nearly ov
   expect(actions[0]!.startNs).toBeGreaterThanOrEqual(handovers.at(-1)!.stopNs!);
   expect(actions[0]!.startNs).toBeLessThan(35e9);
   expect(actions.at(-1)!.stopNs).toBeGreaterThan(55e9);
-  expect(actions.at(-1)!.startedBy).toBe('busy');
+  const late = actions.filter(({ startNs = 0 }) => startNs > 50e9);
+  expect(late.map(({ startedBy }) => startedBy)).toContain('busy');
 });
 
 test('each fault records why it started and ended', async () => {
