@@ -25,11 +25,11 @@ const PLAIN = new Set(
   attempted based be been before began begin between bounds but by came can change changes check checked checker checking
   client clients come completed counter default defaults deferred detected did does done down duplicates during each earlier elements end
   ended event events ever every everything explains failed files final first for forbids found from fuzz had happen
-  happened have help hermes hold hunt i6 i8 imply in into is it its keep keeps key keys kind last later left lie live longest max
+  happened have help hermes hold hunt i6 i8 imply in into invoked is it its keep keeps key keys kind last later left lie live longest max
   middle more ms must name near need needs never new no node nodes none not nothing observations observed of older on one only
   operation operations or order out outcomes pass protocol proved put raise read reads real recovered refuted replayed
   replicas requires return returned rule run same satisfy saw second seen serial settings show simulated so still suffice suffices taken tested
-  than that the their them then there they this through to took try two until up update use value values verified via violated was
+  than that the their them then there they this through to took tried try two until up update use value values verified via violated was
   weakest were what when which whole with within worst would write wrote
   `
     .trim()

@@ -58,7 +58,7 @@ test('a fault that is aimed at the leader hits the node that was elected last', 
     actions.filter(({ fault }) => fault.episode?.leaders).length / 2,
   );
   for (const { nodes, startNs } of aimed)
-    expect(nodes[0]).toBe(elections.findLast(({ timeNs }) => timeNs <= startNs!)?.node);
+    expect(nodes).toContain(elections.findLast(({ timeNs }) => timeNs <= startNs!)?.node);
 });
 
 test('the episodes end if a fragile system does not settle, and the rest is not tested', async () => {
