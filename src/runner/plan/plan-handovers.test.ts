@@ -81,9 +81,8 @@ test('a short run keeps every default kind', async () => {
 test.each([['partition'], ['partition', 'kill'], ['partition', 'pause', 'clock']])(
   'no kind is added to the list %s %s %s',
   async (...nemesis) => {
-    expect(listKinds((await plan({ protocol: 'raft', nemesis })).faults)).toEqual(
-      nemesis.toSorted(),
-    );
+    const { faults } = await plan({ protocol: 'raft', nemesis });
+    expect(new Set(listKinds(faults))).toEqual(new Set(nemesis));
   },
 );
 

@@ -54,7 +54,8 @@ describe.each<PlanRequest>([RAFT, ETCD])('in a run of %j', (system) => {
   });
 
   test('all has the moves and the kinds of a plain run, and more kinds', async () => {
-    const [plain, all] = [await planOne(system), await planOne({ ...system, nemesis: ['all'] })];
+    const plain = await planOne(system);
+    const all = await planOne({ ...system, nemesis: ['all'] });
     expect(all.sequences).toEqual(plain.sequences);
     expect(listKinds(all.faults)).toEqual(
       expect.arrayContaining([...listKinds(plain.faults), 'loss']),

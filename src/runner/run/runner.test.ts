@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
 import type { NodeStatus } from '../../base/operation.ts';
-import { random } from '../../base/random.ts';
 import { OnlineChecker } from '../../checkers/online/online-checker.ts';
 import { MapSystem, type MapOptions } from '../clients/map-system.case.ts';
 import type { Workload } from '../clients/workload.ts';
