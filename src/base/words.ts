@@ -143,6 +143,10 @@ elle, transaction, transactions, txn, list-append, rw-register
 The checker for transactions, named after Jepsen's Elle. It infers dependencies between transactions from the values that they read, and reports each forbidden cycle as an anomaly. Lists (list-append) reveal more dependencies than registers (rw-register).
 hermes fuzz --workload list-append
 
+episode, episodes
+A few random faults in a row. Each waits until the system is busy, so that it finds requests in flight, and most hit the leader. Episodes follow the handovers, or make up the whole run if it has none.
+episodes     6 with 12 faults, 8 on the leader
+
 epoch
 The sequence number of a view. Every message carries its sender's epoch, and replicas drop messages from other epochs, so a removed replica cannot affect the new view.
 view 4 = {n1 n3}: an ACK from n2 with epoch 3 is dropped

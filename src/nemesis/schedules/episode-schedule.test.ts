@@ -262,8 +262,8 @@ describe('the last copy of the data', () => {
     }
     if (awaitsCopies)
       return episodes.every(({ settleNs }) => settleNs) ? undefined : 'an episode does not wait';
-    // The first episode is due as soon as the handovers have ended, and any of them may be the last.
-    const atNs = (episodes[0]?.atNs ?? 0) - 1e9;
+    // The first episode counts from the end of the handovers, and any of them may be the last.
+    const atNs = (episodes[0]?.atNs ?? 0) - (episodes[0]?.afterHandoversNs ?? 0) - 1e9;
     return handovers
       .slice(0, nodes.length)
       .map((last) => findViolation([{ ...last, atNs, forNs: 1e9 }, ...episodes], nodes))

@@ -215,7 +215,8 @@ function layOut(
       const gapNs = ((intervalNs ?? meanGapNs) * random.between(50, 150)) / 100;
       if (faults.length === 0) atNs += fit(Math.min(gapNs, (endNs - fromNs) / 4), 2 * WAIT_SHARE);
       else if (!isImmediate) atNs += intervalNs ? Math.round(gapNs) : fit(gapNs, WAIT_SHARE);
-      atNs = spareLastCopy(fault, atNs, faults, options);
+      const delayNs = spareLastCopy(fault, atNs, faults, fromNs, options);
+      atNs += delayNs;
       const forNs = Math.min(fit(fault.forNs, FAULT_SHARE), endNs - atNs);
       const isOver = isTimed && !isRequired && atNs > fromNs + lengthNs;
       if (forNs <= 0 || isOver) return faults;
@@ -223,6 +224,7 @@ function layOut(
         atNs,
         forNs,
         ...(waits && !isImmediate && { recoveryNs: fit(WAIT_FAILOVERS * failoverNs, FAULT_SHARE) }),
+        ...(faults.length === 0 && delayNs > 0 && { afterHandoversNs: REJOIN_NS }),
         ...(isLimited && !isRequired && !isTimed && { deadlineNs }),
       };
       atNs += forNs;
@@ -243,7 +245,7 @@ function layOut(
 }
 
 /**
- * Returns the time from which a fault cannot destroy the last copy of data in memory. A system that reports which nodes
+ * Returns how much longer a fault must wait so that it cannot destroy the last copy of data in memory. A system that reports which nodes
  * have the data needs no wait, because the parameter `survivors` then spares them. Any other gets faults that never
  * overlap, crash only some of its nodes, and leave those of the previous fault the time to copy the data again.
  */
@@ -251,11 +253,13 @@ function spareLastCopy(
   fault: Fault,
   atNs: number,
   earlier: readonly Fault[],
+  handoversEndNs: number,
   { needsRejoinTime }: EpisodeOptions,
 ): number {
-  if (!needsRejoinTime || !killsNodes(fault)) return atNs;
+  if (!needsRejoinTime || !killsNodes(fault)) return 0;
   const last = earlier.findLast(({ kind, shape }) => KINDS[kind].costs(shape) !== 'nothing');
-  return last === undefined ? atNs : Math.max(atNs, last.atNs + last.forNs + REJOIN_NS);
+  const endNs = last === undefined ? handoversEndNs : last.atNs + last.forNs;
+  return endNs === 0 ? 0 : Math.max(0, endNs + REJOIN_NS - atNs);
 }
 
 function expand(

@@ -54,13 +54,6 @@ export function planHandovers(
   // crashes of a durable system also hit the connected majority, which would lose a dynamic quorum.
   const sparesNodes = declared === 'memory' ? isLeaderOnly(request, context) : dynamicQuorum;
   const data = sparesNodes ? undefined : declared;
-  // The episodes begin at once, so the nodes that the last handover has cut off may still lack the data.
-  const killsMajority = faults.usable.some(
-    ({ kind, shapes, shapesNamed }) =>
-      kind === 'kill' && shapesNamed && shapes.includes('majority'),
-  );
-  if (killsMajority && data === undefined && declared !== 'disk')
-    return 'not with kill:majority, which might then destroy the last copy of the data';
   // The handovers choose their own shapes, so they leave a kind to the episodes if the user has chosen its shapes.
   const isBare = (name: FaultKind): boolean =>
     faults.usable.some(({ kind, shapesNamed }) => kind === name && !shapesNamed);

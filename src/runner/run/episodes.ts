@@ -1,6 +1,6 @@
 /** Measures the episodes of a run, and lists what they left out. */
 import { joinList } from '../../base/format.ts';
-import { hasHandovers, restoresDefaults } from '../../nemesis/fault.ts';
+import { findEpisodesNs, hasHandovers, restoresDefaults } from '../../nemesis/fault.ts';
 import { FAULT_KINDS } from '../../nemesis/kinds.ts';
 import { RESTART } from '../../nemesis/schedules/episode-schedule.ts';
 import type { PlanContext } from '../plan/plan-context.ts';
@@ -73,7 +73,7 @@ export function listUntestedPhases(
   // A test file has its own schedule.
   if (workload.isTest) return [];
   const phases = Object.entries(omittedPhases).map(([name, obstacle]) => `${name} (${obstacle})`);
-  if (!hasHandovers(faults) || 'episodes' in omittedPhases) return phases;
+  if (!hasHandovers(faults) || findEpisodesNs(faults) === undefined) return phases;
   const planned = listActions(records);
   const dropped = planned.find(({ startNs, error }) => startNs === undefined && error)?.error;
   const explain = (kind: string): string => {

@@ -66,7 +66,8 @@ export class Sequences {
     if (this.#firstEpisodes.length === 0) return;
     while (this.#beforeEpisodes.at(-1)?.state === 'off') this.#beforeEpisodes.pop();
     if (this.#beforeEpisodes.length > 0) return;
-    for (const first of this.#firstEpisodes.splice(0)) this.#armAfterRecovery(first, 0);
+    for (const first of this.#firstEpisodes.splice(0))
+      this.#armAfterRecovery(first, first.fault.afterHandoversNs ?? 0);
   }
 
   observe({ type }: HistoryEvent): void {

@@ -33,8 +33,7 @@ function list(
     faults as unknown as FaultRecord[],
     context as unknown as PlanContext,
   );
-  // These runs have no episodes, whose entries `episodes.test.ts` covers.
-  return untested.filter((entry) => !entry.startsWith('episodes'));
+  return untested;
 }
 
 test('a missing delay is listed if the nodes have links', () => {
