@@ -145,7 +145,7 @@ hermes fuzz --workload list-append
 
 episode, episodes
 A few random faults in a row. Each waits until the system is busy, so that it finds requests in flight, and most hit the leader. Episodes follow the handovers, or make up the whole run if it has none.
-episodes     6 with 12 faults, 8 on the leader
+episodes     6 with 12 faults, 8 of them on the leader
 
 epoch
 The sequence number of a view. Every message carries its sender's epoch, and replicas drop messages from other epochs, so a removed replica cannot affect the new view.

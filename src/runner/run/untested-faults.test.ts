@@ -28,12 +28,11 @@ function list(
     subject: { target },
   };
   const plan = { ...planWithHandovers(listHandovers(1)), ...more };
-  const untested = listUntestedFaults(
+  return listUntestedFaults(
     plan,
     faults as unknown as FaultRecord[],
     context as unknown as PlanContext,
   );
-  return untested;
 }
 
 test('a missing delay is listed if the nodes have links', () => {
