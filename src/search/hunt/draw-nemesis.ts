@@ -2,9 +2,24 @@
 import type { Random } from '../../base/random.ts';
 import { splitNemesis } from '../../nemesis/nemesis.ts';
 import { MAINTENANCE } from '../../nemesis/presets.ts';
-import type { ModeChoice, SearchSpace } from './draw-request.ts';
 
 export type Words = readonly string[];
+
+/** The part of the search space that decides the faults. */
+export interface FaultSpace {
+  readonly simulated: boolean;
+  /** Whether a plain `hermes fuzz` with the hunt's flags has handovers. */
+  readonly hasHandovers: boolean;
+  /** The cluster sizes for runs with disk steps, if the system is durable and its disks can be mounted. */
+  readonly steps?: { readonly nodeCounts: readonly number[] };
+  /** The maintenance operations that faults may interrupt. */
+  readonly maintenance?: readonly string[];
+}
+
+export interface ToleratedFaults {
+  /** The kinds of faults that can be injected and that the mode tolerates. */
+  readonly faults: Words;
+}
 
 /** An empty list stands for a request without `--nemesis`, so that it can be fixed like any other value. */
 export const PLAIN: Words = [];
@@ -16,7 +31,7 @@ export const PLAIN_KINDS: Words = ['partition', 'kill', 'pause'];
 /** The presets that have episodes and no handovers. */
 export const EPISODE_PRESETS: Words = ['fitted', 'sweep', 'combined'];
 
-export function drawNemesis(source: Random, space: SearchSpace, mode: ModeChoice): Words {
+export function drawNemesis(source: Random, space: FaultSpace, mode: ToleratedFaults): Words {
   // Some bugs need contention rather than faults. Such runs are the shortest, so their share of the time is even smaller.
   if (mode.faults.length === 0 || source.chance(1, 16)) return NO_FAULTS;
   // In the simulator, handovers cost several times as much as a run with episodes.
@@ -34,18 +49,18 @@ export function drawNemesis(source: Random, space: SearchSpace, mode: ModeChoice
 }
 
 /** Returns the default faults, or those of them that the mode tolerates. */
-export function selectPlain({ faults }: ModeChoice): Words {
+export function selectPlain({ faults }: ToleratedFaults): Words {
   const kinds = PLAIN_KINDS.filter((kind) => faults.includes(kind));
   if (kinds.length === PLAIN_KINDS.length) return PLAIN;
   return kinds.length > 0 ? kinds : faults;
 }
 
-export function tolerates({ faults }: ModeChoice, words: Words, space: SearchSpace): boolean {
+export function tolerates({ faults }: ToleratedFaults, words: Words, space: FaultSpace): boolean {
   if (words === DISK_STEPS) return space.steps !== undefined && faults.includes('kill');
   return words.slice(1).every((word) => faults.includes(getKind(word)));
 }
 
-export function hasHandovers(words: Words, space: SearchSpace): boolean {
+export function hasHandovers(words: Words, space: FaultSpace): boolean {
   const hasPartitions = words.length === 0 || namesAny(words, ['partition']);
   return space.hasHandovers && hasPartitions && !namesAny(words, EPISODE_PRESETS);
 }

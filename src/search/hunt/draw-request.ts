@@ -12,22 +12,21 @@ import {
   DISK_STEPS,
   drawNemesis,
   EPISODE_PRESETS,
+  type FaultSpace,
   hasHandovers,
   namesAny,
+  type ToleratedFaults,
 } from './draw-nemesis.ts';
 import { drawSuiteRequest } from './draw-suite.ts';
 import { drawTestRequest, type TestSpace } from './draw-test.ts';
 
 /** Everything that a hunt may vary, as plain data. */
-export interface SearchSpace {
+export interface SearchSpace extends FaultSpace {
   /** The user's flags, which every run keeps. */
   readonly fixed: PlanRequest;
-  readonly simulated: boolean;
   /** Whether one log orders the updates of all keys. */
   readonly sharedLog: boolean;
   readonly failoverMs: number;
-  /** Whether a plain `hermes fuzz` with the hunt's flags has handovers. */
-  readonly hasHandovers: boolean;
   /** The workload of a plain `hermes fuzz` with the hunt's flags. */
   readonly plainWorkload?: string;
   /** Whether runs may share a cluster, unless they invoke one of the `storeWide` operations. */
@@ -37,10 +36,6 @@ export interface SearchSpace {
   readonly nodeCounts: readonly number[];
   readonly workloads: readonly WorkloadChoice[];
   readonly knobs: Knobs;
-  /** The cluster sizes for runs with disk steps, if the system is durable and its disks can be mounted. */
-  readonly steps?: Pick<SearchSpace, 'nodeCounts'>;
-  /** The maintenance operations that faults may interrupt. */
-  readonly maintenance?: readonly string[];
   /** The workloads of heavy rounds, if the hunt has any. */
   readonly heavy?: readonly WorkloadChoice[];
   readonly test?: TestSpace;
@@ -63,11 +58,9 @@ export interface WorkloadChoice {
   readonly modes: readonly ModeChoice[];
 }
 
-export interface ModeChoice {
+export interface ModeChoice extends ToleratedFaults {
   readonly name?: string;
   readonly promises: readonly string[];
-  /** The kinds of faults that can be injected and that the mode tolerates. */
-  readonly faults: readonly string[];
 }
 
 /** The clients per node and the keys of a run. */

@@ -11,7 +11,6 @@ import {
   drawRequest,
   drawWorkload,
   listOperations,
-  type ModeChoice,
   type SearchSpace,
   type WorkloadChoice,
 } from './draw-request.ts';
@@ -153,7 +152,7 @@ export function fitFailover(
 export function withoutDiskFaults(round: Round, space: SearchSpace): Round {
   const [{ nemesis, mode: name }] = round;
   if (space.fixed.nemesis !== undefined || nemesis === undefined || !hasFaults(round)) return round;
-  const { faults } = inMode(space.workloads, name)[0]?.modes[0] as ModeChoice;
+  const faults = inMode(space.workloads, name)[0]?.modes[0]?.faults ?? [];
   const words = nemesis.filter((word) => !DISK_KINDS.includes(getKind(word)));
   // A preset without kinds would draw all of them.
   const hasKinds = words.some((word) => faults.includes(word));
