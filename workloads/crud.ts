@@ -17,7 +17,6 @@ const crud: Workload<UniqueValuesState> = {
   opaqueValues: true,
   checks: ['linearizable'],
   model: 'cas-register',
-  optIn: true,
   mix: { read: 40, write: 15, cas: 35, delete: 10 },
 
   init: initUniqueValues,

@@ -39,7 +39,7 @@ interface Action {
 }
 
 /** The actions that crash all nodes to restore the default settings, and that consist of two faults. */
-export const RESTART = 'restart';
+export const RESTART = 'restart without the knobs';
 const PAUSED_ISOLATION = 'isolation with a pause';
 
 const MAX_FAULTS_PER_EPISODE = 3;

@@ -53,8 +53,6 @@ export interface Workload<S = unknown, V = Value> {
   readonly opaqueValues?: boolean;
   /** Whether the workload can group operations into transactions (`txn`) on systems that support them. */
   readonly transactions?: boolean;
-  /** Whether simulated hunts run it only if it is named, so that their seeds stay unchanged. */
-  readonly optIn?: boolean;
   /** Additional fields for the history's header, which configure the checkers. */
   readonly header?: Readonly<Record<string, Value | V | boolean>>;
   /** The default operation weights, which `--mix` overrides. */

@@ -107,13 +107,8 @@ export function usedOperations(
 /** Whether the system can run the workload without the user naming it. */
 export function supportsWorkload(
   workload: Workload,
-  {
-    name: system,
-    operations,
-    usualWorkload,
-  }: Pick<Target, 'name' | 'operations' | 'usualWorkload'>,
+  { name: system, operations }: Pick<Target, 'name' | 'operations'>,
 ): boolean {
-  if (workload.optIn === true && workload.name !== usualWorkload) return false;
   const context = { system, operations, workload } as PlanContext;
   try {
     checkNeeds(workload, context);

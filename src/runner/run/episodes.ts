@@ -2,7 +2,6 @@
 import { joinList } from '../../base/format.ts';
 import { findEpisodesNs, hasHandovers, restoresDefaults } from '../../nemesis/fault.ts';
 import { FAULT_KINDS } from '../../nemesis/kinds.ts';
-import { RESTART } from '../../nemesis/schedules/episode-schedule.ts';
 import type { PlanContext } from '../plan/plan-context.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { CoverageProgress } from './coverage.ts';
@@ -88,14 +87,10 @@ export function listUntestedPhases(
   const missing = FAULT_KINDS.filter(
     (kind) =>
       context.capabilities[kind] === true &&
-      (faults.some((fault) => fault.episode && fault.kind === kind) ||
-        (kind !== RESTART && kind in omittedActions)) &&
+      (faults.some((fault) => fault.episode && fault.kind === kind) || kind in omittedActions) &&
       !planned.some(({ fault, bitten }) => bitten && fault.kind === kind),
   );
-  const groups = Map.groupBy(
-    missing,
-    (kind) => (kind !== RESTART && omittedActions[kind]) || explain(kind),
-  );
+  const groups = Map.groupBy(missing, (kind) => omittedActions[kind] ?? explain(kind));
   return [
     ...phases,
     ...Array.from(groups, ([reason, kinds]) => `${joinList(kinds)} in an episode (${reason})`),

@@ -20,7 +20,6 @@ export const WORKLOAD_MEMBERS: Members<Workload> = {
   numbered: 'boolean?',
   opaqueValues: 'boolean?',
   transactions: 'boolean?',
-  optIn: 'boolean?',
   header: 'object?',
   defaults: 'numbers?',
   race: 'function?',

@@ -302,13 +302,10 @@ function surveyWorkload(
   if (
     !isNamed &&
     !(
-      supportsWorkload(
-        { ...workload, optIn: false },
-        {
-          ...context.subject.target,
-          operations,
-        },
-      ) && fitsFlags(request, context)
+      supportsWorkload(workload, {
+        ...context.subject.target,
+        operations,
+      }) && fitsFlags(request, context)
     )
   )
     return undefined;
