@@ -23,9 +23,9 @@ test('a custom workload has handovers', async () => {
   expect(summary).toMatch(/handovers [1-9]/);
 });
 
-test('the summary names the flag that selects the classic schedule, and the missing delay', async () => {
-  const summary = await fuzz('--runtime sim --ops 300 --max-outage 600');
-  expect(summary).toContain('notes --max-outage selects the classic schedule');
+test('the summary names the flag that rules the handovers out, and the missing delay', async () => {
+  const summary = await fuzz('--runtime sim --ops 300 --nemesis-interval 1');
+  expect(summary).toMatch(/not tested .*handovers \(not with --nemesis-interval\)/);
   expect(summary).toMatch(/not tested .*link:delay/);
 });
 

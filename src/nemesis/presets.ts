@@ -42,6 +42,7 @@ interface Circumstances {
   readonly isSwarm: boolean;
   readonly followsHandovers: boolean;
   readonly isFragile: boolean;
+  readonly isTimed: boolean;
 }
 
 const USUAL: Variation = {
@@ -53,6 +54,9 @@ const USUAL: Variation = {
   leaderQuarters: 3,
   hasBackground: true,
 };
+
+/** Faults that keep their planned times are few, so each outlasts the failover. */
+const TIMED: Variation = { ...USUAL, lengths: [1.6, 1.9], briefThirds: 0 };
 
 /** Handovers already have brief crashes and long stalls, so the node now returns around the time of the election. */
 const AFTER_HANDOVERS: Variation = {
@@ -84,12 +88,13 @@ export function drawsAllKinds(preset: Preset | undefined): boolean {
 
 export function selectVariation(
   preset: Preset | undefined,
-  { external, real, isSwarm, followsHandovers, isFragile }: Circumstances,
+  { external, real, isSwarm, followsHandovers, isFragile, isTimed }: Circumstances,
 ): Variation {
   if (followsHandovers)
     return isFragile ? { ...AFTER_HANDOVERS, lengths: FRAGILE_LENGTHS } : AFTER_HANDOVERS;
   if (!drawsAllKinds(preset)) {
-    const usual = external ? { ...USUAL, lengths: [0.7, 1.6, 1.6] } : USUAL;
+    const outside = isTimed ? TIMED : { ...USUAL, lengths: [0.7, 1.6, 1.6] };
+    const usual = external ? outside : USUAL;
     return isSwarm ? { ...usual, gaps: [0.15, 0.3, 0.3, 1], strengths: STRENGTHS } : usual;
   }
   const { kept, ...intensity } = external ? EXTERNAL : BUILT_IN;

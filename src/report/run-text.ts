@@ -260,7 +260,8 @@ export function describeEpisodes({ episodes }: Results): string | undefined {
   const aim = onLeader === 0 ? '' : `, ${count(onLeader)} of them on the leader`;
   const removal =
     removedLeader === undefined ? '' : `; ${removedLeader ? 'a' : 'no'} leader was removed`;
-  const idle = 2 * whileBusy < faults ? `; the system was busy for only ${count(whileBusy)}` : '';
+  const busy = whileBusy === 0 ? 'none of them' : `only ${count(whileBusy)}`;
+  const idle = 2 * whileBusy < faults ? `; the system was busy for ${busy}` : '';
   return `${count(episodes.count)} with ${plural(faults, 'fault')}${aim}${removal}${idle}`;
 }
 

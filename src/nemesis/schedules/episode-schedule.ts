@@ -53,6 +53,8 @@ const FAULT_SHARE = 0.65;
 const WAIT_SHARE = 0.1;
 /** A membership change takes about as long as this many other faults. */
 const MEMBER_FACTOR = 3;
+/** A fault that waits for nothing leaves the nodes about this long to restart, however short the failover is. */
+const TIMED_GAP_NS = 650e6;
 const RESTART_NS = 30e6;
 /** A run of many hours has longer gaps instead of more faults, so that its plan can be stored and printed. */
 const MAX_FAULTS = 10_000;
@@ -203,8 +205,12 @@ function layOut(
     endNs - Math.min(END_FAILOVERS * failoverNs, MAX_END_SHARE * lengthNs),
   );
   const turnNs = (endNs - fromNs) / episodes.flat().filter((each) => each.isRequired).length;
-  const meanGapNs = Math.max(failoverNs * random.pick(variation.gaps), lengthNs / MAX_FAULTS);
-  const waits = !variation.skipsWaits && !(isTimed && variation.hasBackground);
+  const keepsTimes = isTimed && variation.hasBackground === true;
+  const meanGapNs = Math.max(
+    keepsTimes ? TIMED_GAP_NS : failoverNs * random.pick(variation.gaps),
+    lengthNs / MAX_FAULTS,
+  );
+  const waits = !variation.skipsWaits && !keepsTimes;
   const faults: Fault[] = [];
   let atNs = fromNs;
   for (const [i, episode] of episodes.entries())

@@ -88,6 +88,7 @@ export function planEpisodes(
     isSwarm,
     followsHandovers,
     isFragile,
+    isTimed,
   });
   const system: EpisodeOptions = {
     variation,
