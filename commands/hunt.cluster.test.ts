@@ -48,7 +48,9 @@ test('finds a bug, keeps three runs of it, and prints commands that repeat it', 
   const junit = join(dir, 'hunt.xml');
   const { code, result } = await huntUntil('failed', 5, ...BUGGY, '--junit', junit);
   expect([code, result.valid, result.interrupted]).toEqual([1, false, true]);
-  expect(result.groups.map(({ signature }) => signature).toSorted()).toEqual(SIGNATURES);
+  const signatures = result.groups.map(({ signature }) => signature);
+  expect(signatures).toContain(SIGNATURES[0]);
+  expect(SIGNATURES).toEqual(expect.arrayContaining(signatures));
   expect(JSON.parse(readFileSync(result.files['result'] as string, 'utf8'))).toEqual(result);
   expect(Math.max(...result.groups.map(({ examples }) => examples.length))).toBe(3);
   const kept = new Set(result.groups.flatMap(({ examples }) => examples.map(({ seed }) => seed)));

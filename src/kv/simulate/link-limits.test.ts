@@ -16,6 +16,7 @@ async function run(flags: PlanRequest) {
     ops: 300,
     timeLimitS: 3,
     nemesis: ['kill:one'],
+    knobs: false,
     ...flags,
   };
   const plan = makePlan(request, 2, (await prepareTest(request)).context);

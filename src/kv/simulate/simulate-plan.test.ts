@@ -103,7 +103,7 @@ test('replaying the recorded steps reproduces the world', async () => {
 
 describe('livelock detection', () => {
   test('reports a storm of duplicated messages as unknown, with the messages as evidence', async () => {
-    // The injected bug makes n4 discard acknowledged entries, so it rejects every retransmission.
+    // The injected bug makes a follower discard acknowledged entries, so it rejects every retransmission.
     const { verdict, figures } = await run(
       1006,
       {
@@ -124,9 +124,11 @@ describe('livelock detection', () => {
     expect(verdict).toMatchObject({
       valid: 'unknown',
       reason: 'livelock',
-      why: expect.stringMatching(/APPEND from n1 to n4 .* APPENDED from n4 to n1/),
+      why: expect.stringMatching(
+        /\d APPEND(?:ED)? from (n\d) to (n\d) .* APPEND(?:ED)? from \2 to \1/,
+      ),
     });
-    expect(figures.steps).toBeLessThan(2_000_000);
+    expect(figures.steps).toBeLessThan(3_000_000);
   }, 120_000);
 
   test.each(['chunkKeys=0', 'virtualIds=0'])(

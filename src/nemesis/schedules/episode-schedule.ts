@@ -13,7 +13,13 @@ import type { FaultChoice } from '../nemesis.ts';
 import { drawFault } from './episode-faults.ts';
 import { type EpisodeOptions, WAIT_FAILOVERS } from './episode-options.ts';
 import { planRecoveries } from './episode-recoveries.ts';
-import { cycleShapes, dealShapes, listOpening, type Shape } from './episode-shapes.ts';
+import {
+  cycleShapes,
+  dealShapes,
+  isBackground,
+  listOpening,
+  type Shape,
+} from './episode-shapes.ts';
 import { drawMessageFaults } from './message-schedule.ts';
 
 export interface EpisodePlan {
@@ -83,7 +89,9 @@ export function buildEpisodes(random: Random, plan: EpisodePlan, options: Episod
   );
   if (recoveries) {
     sequences.push(fill(plan, options, () => toActions(recoveries.drawEpisode())));
-    const whole = { atNs: plan.fromNs, forNs: plan.lengthNs };
+    // The waits prolong the episodes beyond their planned time.
+    const untilLast = !plan.isLimited && !options.isTimed;
+    const whole = { atNs: plan.fromNs, forNs: plan.lengthNs, ...(untilLast && { untilLast }) };
     if (recoveries.background) background.push([{ ...recoveries.background, ...whole }]);
   }
   let count = 0;
@@ -242,7 +250,7 @@ function layOut(
       const waiting = {
         ...timing,
         waitNs: fit(fault.waitNs ?? busyNs, WAIT_SHARE),
-        ...(settleNs !== undefined && !isImmediate && { settleNs }),
+        ...(settleNs !== undefined && !isImmediate && !isBackground(fault) && { settleNs }),
       };
       const number = precedingEpisodes + i + 1;
       faults.push(...expand({ ...action, fault: { ...fault, ...waiting } }, number, options));

@@ -42,7 +42,7 @@ export function dealShapes(
   );
   if (all.length === 0) return [];
   // Without knowing which nodes have the data, only faults that never overlap are certain to spare a copy.
-  const mayOverlap = settleNs === undefined && !needsRejoinTime;
+  const mayOverlap = !needsRejoinTime && !(external && settleNs !== undefined);
   const { kept, hasBackground } = variation;
   if (kept === undefined) {
     const mayPause = allowsShape(choices, { kind: 'pause', shape: 'one' });
@@ -114,7 +114,8 @@ export function* cycleShapes(
   }
 }
 
-function isBackground({ kind, shape }: Shape): boolean {
+/** Returns whether the fault takes no node down. */
+export function isBackground({ kind, shape }: Shape): boolean {
   return !KINDS[kind].silences && KINDS[kind].costs(shape) === 'nothing';
 }
 

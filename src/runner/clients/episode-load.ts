@@ -1,7 +1,7 @@
 /**
  * The load of a run with episodes. It leaves the handovers to another pacer. During the episodes, it keeps a steady rate,
  * and every client sends its operations back to back from when a fault is due until it has been injected. In a run
- * without handovers, these peaks contend for a few keys and continue during the fault.
+ * without handovers, further peaks follow its start and its end, and all of them contend for a few keys.
  */
 import type { NodeName, Op, OpName, Outcome } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
@@ -82,8 +82,8 @@ export class EpisodeLoad implements Pacer {
     const reachedNs = hasDeadline && handovers === undefined ? this.#pool.nowNs() : fault.atNs;
     this.#leftNs = Math.max(fault.forNs, endNs - reachedNs);
     if (!this.#hasBegun) this.#begin();
-    if (phase === 'due') this.#raise(fault, handovers === undefined ? 0.5 : 1);
-    else if (phase === 'start' && handovers === undefined) this.#raise(fault, 1);
+    if (handovers === undefined) this.#raise(fault, 0.5);
+    else if (phase === 'due') this.#raise(fault, 1);
     else if (phase === 'start') this.#busyUntil = Infinity;
   }
 

@@ -24,7 +24,7 @@ import {
   type PlanContext,
 } from './plan-context.ts';
 import { planFailover, planTimeUnit } from './plan-failover.ts';
-import { explainNoMemberChanges, findReplicas } from './plan-handovers.ts';
+import { explainNoMemberChanges, findReplicas, MIN_OPS_FOR_BOTH } from './plan-handovers.ts';
 import { requirePositive } from './plan-numbers.ts';
 import { planInitialCheck } from './plan-phases.ts';
 import type { PlanRequest } from './plan-request.ts';
@@ -36,8 +36,6 @@ export interface PlannedEpisodes extends Pick<Phases, 'system' | 'episodes'> {
   readonly omittedActions: Readonly<Record<string, string>>;
 }
 
-/** The handovers need all the operations of a smaller load. */
-const MIN_OPS = 2000;
 /** Without a time limit, the episodes get a third of the operations, up to this number. */
 const MAX_EPISODE_OPS = 6000;
 /** The updates whose effect a read can confirm. */
@@ -71,7 +69,8 @@ export function planEpisodes(
   const reserved = faults.usable
     .filter(({ kind }) => hasOtherGroups || !handovers?.kinds.includes(kind))
     .map(({ kind }) => kind);
-  const isTooSmall = handovers && reserved.length === 0 && (request.ops ?? MIN_OPS) < MIN_OPS;
+  const isTooSmall =
+    handovers && reserved.length === 0 && (request.ops ?? MIN_OPS_FOR_BOTH) < MIN_OPS_FOR_BOTH;
   const external = isThirdParty(subject.target);
   const real = !isSimulated(context);
   const durable = declaresDurability(mode, context);
@@ -118,7 +117,8 @@ export function planEpisodes(
         ? subject.simulator?.classifyMessages()
         : undefined,
   };
-  if (isTooSmall) return { system, omittedActions, obstacle: `they need --ops ${MIN_OPS}` };
+  if (isTooSmall)
+    return { system, omittedActions, obstacle: `they need --ops ${MIN_OPS_FOR_BOTH}` };
   if (preset === 'steps') return { system, omittedActions, obstacle: 'not with --nemesis steps' };
   const isBrief = isFragile && !hasOtherGroups;
   const episodes = { choices, needsAll: !drawsAllKinds(preset), reserved, isBrief };

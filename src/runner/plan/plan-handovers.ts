@@ -31,6 +31,8 @@ import { planFailover, planTimeUnit } from './plan-failover.ts';
 import type { PlanRequest } from './plan-request.ts';
 import { planMix, usesTransactions } from './plan-workload.ts';
 
+/** A smaller load suffices only for the handovers or for the episodes. */
+export const MIN_OPS_FOR_BOTH = 2000;
 /** With a smaller share of reads, a handover would mostly wait for the workload to choose one. */
 const MIN_READ_SHARE = 0.1;
 /** Without episodes, a third-party system gets each sequence of moves twice, unless its failover takes longer than this. */
@@ -67,8 +69,11 @@ export function planHandovers(
     allowsShape(faults.usable, { kind: 'kill', shape: 'all' });
   const failoverMs = planTimeUnit(request, context);
   const rounds = hasLeases && failoverMs <= FAST_FAILOVER_MS ? 2 : 1;
+  const kinds = listHandoverKinds(data).filter(isBare);
+  const shortage = findShortage(request, context, faults.usable.length - kinds.length);
+  if (shortage !== undefined) return shortage;
   return {
-    kinds: listHandoverKinds(data).filter(isBare),
+    kinds,
     replicas,
     bystanders: services?.groups.flat().filter((node) => !replicas.includes(node)) ?? [],
     failoverNs: failoverMs * 1e6,
@@ -109,6 +114,24 @@ function findObstacle(
   if (nemesisAfter !== undefined) return 'not with --nemesis-after';
   const partition = usable.find(({ kind }) => kind === 'partition');
   return partition?.shapesNamed === false ? undefined : 'they need partition in --nemesis';
+}
+
+/** Each of the `others` kinds must take effect in an episode, which the handovers must not leave without time or load. */
+function findShortage(
+  request: PlanRequest,
+  context: PlanContext,
+  others: number,
+): string | undefined {
+  const { timeLimitS, ops = MIN_OPS_FOR_BOTH, mode } = request;
+  if (others === 0) return undefined;
+  if (timeLimitS === undefined)
+    return ops < MIN_OPS_FOR_BOTH
+      ? `beside the other faults, they need --ops ${MIN_OPS_FOR_BOTH}`
+      : undefined;
+  // A fragile system settles before each fault.
+  const failovers = others * (dependsOnMembers(mode, context) ? 2 : 0.5);
+  const isShort = timeLimitS * 1000 < failovers * planTimeUnit(request, context);
+  return isShort ? 'beside the other faults, they need a longer --time-limit' : undefined;
 }
 
 /** Returns whether hermes may choose between the workload's reads and updates, and retire its keys early. */

@@ -38,7 +38,9 @@ function estimateWorkloadNs(
   if (timeLimitS !== undefined) return timeLimitS * 1e9;
   if (ops === undefined) return undefined;
   const perSecond = Number(rate);
-  const seconds = ops / (perSecond > 0 ? perSecond : OPS_PER_CLIENT_SECOND * clients);
+  // A load with a rate cannot slow down for the faults.
+  if (perSecond > 0) return Math.round((ops / perSecond) * 1e9);
+  const seconds = ops / (OPS_PER_CLIENT_SECOND * clients);
   return seconds * 1e9 <= DEFAULT_SCHEDULE_NS ? undefined : Math.round(seconds * 1e9);
 }
 

@@ -75,7 +75,7 @@ export const ABD_BUGS: readonly BugInfo[] = [
     smallest: '1 node, 1 write, 1 kill before its sync, 1 read, 1 power failure',
     explore: { cannot: 'the explorer does not model the page cache' },
     // Any write syncs the whole log, so the second crash must come before the first write after a restart.
-    sim: { nemesis: 'combined', nodes: 1, mix: 'read=98,write=2' },
+    sim: { nemesis: 'combined,kill,pause', nodes: 1, keys: 2, mix: 'read=90,write=10' },
     run: {
       cannot:
         'requires a kill before a sync and a power failure before the next, which timed faults rarely have; use --nemesis steps --nodes 1',
