@@ -12,7 +12,9 @@ describe.skipIf(skipReason !== undefined)(
 
     test('passes although its commands are killed, and lists what it did not reach', async () => {
       const compose = await create('valid', {
-        first_check: 'test -s /usr/lib/libvoidstar.so && assert sometimes "never true" false',
+        // The kills may interrupt every other command, so only an assertion of this one is certain to hold.
+        first_check:
+          'test -s /usr/lib/libvoidstar.so && assert always "mounted" true && assert sometimes "never true" false',
         anytime_wait: 'sleep 0.3; assert always "always true" true',
       });
       const { code, stdout, results } = await fuzz(compose, `${SHORT} --nemesis kill --aim client`);
