@@ -2,13 +2,8 @@ import { globSync } from 'node:fs';
 import { relative } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
+import './bin/library/refuse-old-node.cjs';
 import { divideFiles, readTimes, type TimedFile } from './scripts/test-times.ts';
-
-if (!process.features.typescript) {
-  throw new Error(
-    `the tests need the checkout's Node 24, but this is Node ${process.versions.node}; run npm test or npx vitest.`,
-  );
-}
 
 /**
  * The number of cluster tests that run at once. Real processes miss their deadlines on an overloaded machine, so a higher

@@ -100,7 +100,9 @@ class Cluster {
     return {
       // Every write is durable by the end of the step, so messages need not be delayed.
       send: (to, message) => void this.#queue.push([to, id, message]),
-      reply: () => void this.completed++,
+      reply: () => {
+        this.completed++;
+      },
       append: () => ++(this.#written[id] as number),
       checkpoint: () => ++(this.#written[id] as number),
       reborn() {},

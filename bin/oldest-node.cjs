@@ -1,7 +1,9 @@
-// The minimum Node version for hermes. This file is CommonJS so that every entry point can load it.
-const OLDEST = '22.13';
-const [major, minor] = process.versions.node.split('.').map(Number);
-const [oldestMajor, oldestMinor] = OLDEST.split('.').map(Number);
+// The check of the Node version. This file is CommonJS so that every entry point can load it.
+const OLDEST = 26;
+const { node } = process.versions;
 
 exports.OLDEST = OLDEST;
-exports.isTooOld = major < oldestMajor || (major === oldestMajor && minor < oldestMinor);
+exports.versionError =
+  Number.parseInt(node, 10) < OLDEST
+    ? `hermes needs Node ${OLDEST} or later, but this is Node ${node}; install a newer one from https://nodejs.org.`
+    : undefined;

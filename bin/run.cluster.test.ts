@@ -1,7 +1,6 @@
 /**
- * Tests each exit code through the launcher, under the pinned Node and under an older one if it is installed. The real
- * launcher is copied into a package whose commands each exit in one way. `commands/*.cluster.test.ts` check the same
- * codes with the real commands.
+ * Tests each exit code through the launcher, which is copied into a package whose commands each exit in one way.
+ * `commands/*.cluster.test.ts` check the same codes with the real commands.
  */
 import { execFileSync, spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
@@ -10,7 +9,6 @@ import {
   existsSync,
   mkdirSync,
   mkdtempSync,
-  readFileSync,
   rmSync,
   symlinkSync,
   writeFileSync,
@@ -19,7 +17,6 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { selectVariants } from '../src/base/cases.case.ts';
 
 const repo = fileURLToPath(new URL('..', import.meta.url));
 
@@ -31,14 +28,13 @@ function olderNode(): string | undefined {
     .find((path) => {
       if (!existsSync(path)) return false;
       const major = execFileSync(path, ['-p', 'process.versions.node.split(".")[0]']).toString();
-      return Number(major) < 22;
+      return Number(major) < 26;
     });
 }
 
 const older = olderNode();
-const nodes: [string, string][] = [['the pinned Node', process.execPath]];
-if (older === undefined) console.warn('skipped: no Node older than 22 on this machine');
-else nodes.push(['an older Node', older]);
+const node = process.execPath;
+if (older === undefined) console.warn('skipped: no Node older than 26 on this machine');
 
 const COMMANDS: Readonly<Record<string, string>> = {
   done: 'async run() { await this.parse(this.ctor); this.log("done"); }',
@@ -50,11 +46,11 @@ const COMMANDS: Readonly<Record<string, string>> = {
   fault: 'async run() { return undefined.x; }',
   late: 'async run() { setTimeout(() => { throw new TypeError("too late"); }, 10); }',
   rejection: 'async run() { void Promise.reject(new TypeError("unhandled")); }',
-  waits: 'async run() { setInterval(() => {}, 1000); this.log(String(process.pid)); }',
+  waits: 'async run() { setInterval(() => {}, 1000); this.log("started"); }',
   checks: `async run() {
     const clock = setInterval(() => {}, 1000);
     process.once("SIGINT", () => { clearInterval(clock); this.log("judged"); this.exitWith(false); });
-    this.log(String(process.pid));
+    this.log("started");
   }`,
   talks: `async run() {
     this.exitWhenOutputCloses();
@@ -77,8 +73,6 @@ const COMMANDS: Readonly<Record<string, string>> = {
     process.nextTick(() => socket.resetAndDestroy());
     this.exitWith(false);
   }`,
-  environment:
-    'async run() { this.log(JSON.stringify([process.version, process.env.HERMES_HANDED_OVER ?? null])); }',
 };
 
 let root: string;
@@ -109,8 +103,7 @@ beforeAll(() => {
 
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 
-// An older Node hands over to the pinned one, so its variant covers both.
-describe.each(selectVariants(nodes.toReversed()))('the launcher, run by %s', (_, node) => {
+describe('the launcher', () => {
   const run = (...args: string[]) => {
     const done = spawnSync(node, [join(root, 'bin/run.js'), ...args], {
       encoding: 'utf8',
@@ -157,34 +150,20 @@ describe.each(selectVariants(nodes.toReversed()))('the launcher, run by %s', (_,
     });
   });
 
-  test('runs commands on Node 22 or later without leaking the re-exec marker', () => {
-    const [version, mark] = JSON.parse(run('environment').stdout) as [string, string | null];
-    expect(Number(version.slice(1).split('.')[0])).toBeGreaterThanOrEqual(22);
-    expect(mark).toBeNull();
-  });
-
   test.each([
     ['SIGINT', 130],
     ['SIGTERM', 143],
     ['SIGHUP', 129],
   ] as const)('exits with 128 + the signal number on %s before a verdict', async (signal, code) => {
-    const [child, pid] = await startCommand(node, 'waits');
+    const child = await startCommand('waits');
     child.kill(signal);
     expect(await waitForExitCode(child)).toBe(code);
-    await waitForExit(pid);
   });
 
   test('exits with the verdict if the command checks its history on Ctrl-C', async () => {
-    const [child] = await startCommand(node, 'checks');
+    const child = await startCommand('checks');
     child.kill('SIGINT');
     expect(await waitForExitCode(child)).toBe(1);
-  });
-
-  test('kills the child when the launcher receives SIGKILL', async () => {
-    const [child, pid] = await startCommand(node, 'waits');
-    child.kill('SIGKILL');
-    await once(child, 'exit');
-    await waitForExit(pid);
   });
 
   test.each([
@@ -211,7 +190,7 @@ describe.each(selectVariants(nodes.toReversed()))('the launcher, run by %s', (_,
   });
 });
 
-describe.each(selectVariants(nodes))('the real commands, run by %s', (_, node) => {
+describe('the real commands', () => {
   const WRITTEN = [
     { hermes: 1, workload: 'register', model: 'register', initial: null },
     { index: 0, process: 0, type: 'invoke', f: 'write', key: 1, value: 1, time: 10, node: 'n1' },
@@ -271,54 +250,50 @@ describe.each(selectVariants(nodes))('the real commands, run by %s', (_, node) =
   });
 });
 
-describe('start-up failures', () => {
-  function bare(node: string, parts: readonly string[]): { code: number | null; stderr: string } {
-    const dir = mkdtempSync(join(tmpdir(), 'hermes-bare-'));
-    try {
-      copyLauncher(dir);
-      for (const part of parts) symlinkSync(join(repo, part), join(dir, part));
-      writeFileSync(join(dir, 'package.json'), '{"type":"module"}');
-      const env = { ...process.env, PATH: dir, XDG_CACHE_HOME: dir }; // This PATH has no npm.
-      const end = spawnSync(node, [join(dir, 'bin/run.js'), 'fuzz'], { encoding: 'utf8', env });
-      return { code: end.status, stderr: end.stderr };
-    } finally {
-      rmSync(dir, { recursive: true, force: true });
-    }
-  }
+test('the launcher explains how to build when the build is missing', () => {
+  const dir = join(root, 'unbuilt');
+  copyLauncher(dir);
+  mkdirSync(join(dir, 'node_modules'));
+  const end = spawnSync(node, [join(dir, 'bin/run.js'), 'fuzz'], { encoding: 'utf8' });
+  expect(end.status).toBe(254);
+  expect(end.stderr).toContain('npm run build');
+});
 
-  test.each(nodes)('explains how to build when the build is missing (%s)', (_, node) => {
-    const end = bare(node, ['node_modules']);
-    expect(end.code).toBe(254);
-    expect(end.stderr).toContain('npm run build');
+describe.skipIf(older === undefined)('an older Node', () => {
+  const MESSAGE = String.raw`Error: hermes needs Node 26 or later, but this is Node [\d.]+; install .*\n`;
+  const run = (...args: string[]) => spawnSync(older ?? '', args, { cwd: repo, encoding: 'utf8' });
+
+  test('gets one sentence from the command', () => {
+    const end = run('bin/run.js', 'fuzz');
+    expect(end.status).toBe(254);
+    expect(end.stderr).toMatch(new RegExp(`^${MESSAGE}$`));
   });
 
-  test.skipIf(older === undefined)(
-    'explains what to install when Node is too old and npm is missing',
-    () => {
-      const end = bare(older ?? '', []);
-      expect(end.code).toBe(254);
-      expect(end.stderr).toMatch(
-        /hermes needs Node 22\.13 or later; this is Node .* npm cannot be started/,
-      );
-      expect(end.stderr).toContain('Install Node 24');
-    },
-  );
+  // Node parses and links every static import before it runs the check of the version.
+  test.each([
+    "import('hermes')",
+    "import('hermes/check')",
+    "require('hermes')",
+    "require('hermes/check')",
+  ])('gets the same sentence from %s', (code) => {
+    expect(run('-e', code).stderr).toMatch(new RegExp(`^${MESSAGE}`, 'm'));
+  });
 });
 
 /** Copies the launcher and the files that it loads before hermes starts. */
 function copyLauncher(to: string): void {
-  for (const part of ['run.js', 'own-node.js', 'oldest-node.cjs', 'node/package.json'])
+  for (const part of ['run.js', 'oldest-node.cjs'])
     cpSync(join(repo, 'bin', part), join(to, 'bin', part));
 }
 
-/** Starts a command that prints its pid and keeps running. */
-async function startCommand(node: string, command: string): Promise<[ChildProcess, number]> {
+/** Starts a command that prints a line and keeps running. */
+async function startCommand(command: string): Promise<ChildProcess> {
   const child = spawn(node, [join(root, 'bin/run.js'), command], {
     stdio: ['ignore', 'pipe', 'inherit'],
     detached: true, // Detach from any terminal so that only this test sends signals.
   });
-  const [line] = (await once(child.stdout, 'data')) as [Buffer];
-  return [child, Number(line.toString())];
+  await once(child.stdout, 'data');
+  return child;
 }
 
 /** Returns the exit code as a shell would report it. */
@@ -326,19 +301,4 @@ async function waitForExitCode(child: ChildProcess): Promise<number> {
   const [code, signal] = (await once(child, 'exit')) as [number | null, NodeJS.Signals | null];
   const numbers = { SIGINT: 130, SIGTERM: 143, SIGHUP: 129 } as Record<string, number>;
   return code ?? numbers[signal ?? ''] ?? -1;
-}
-
-/** Resolves once the process has exited or is a zombie. The test timeout bounds the wait. */
-async function waitForExit(pid: number): Promise<void> {
-  while (runs(pid)) await new Promise((resolve) => setTimeout(resolve, 20));
-}
-
-function runs(pid: number): boolean {
-  try {
-    process.kill(pid, 0);
-    const stat = `/proc/${pid}/stat`;
-    return !existsSync(stat) || !readFileSync(stat, 'utf8').includes(') Z ');
-  } catch {
-    return false;
-  }
 }

@@ -1,7 +1,7 @@
 /** Objects and booleans are values like any others, from the client to the report. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { checkLinearizable, explain, fuzz, type History, type Json, record } from '../src/api.ts';
 import { outcomeFromResponse } from '../src/base/client-outcome.ts';
@@ -69,7 +69,7 @@ function isEqual(a: unknown, b: unknown): boolean {
 }
 
 test('a register compares values by content, in memory and in a file', async () => {
-  const property = fc.asyncProperty(json, json, fc.boolean(), async (written, other, isCopy) => {
+  const property = fc.property(json, json, fc.boolean(), async (written, other, isCopy) => {
     const read = isCopy ? reverseMembers(written) : other;
     const history = build([
       ['write', written],

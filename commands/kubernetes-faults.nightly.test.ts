@@ -114,7 +114,9 @@ describe.skipIf(problem !== undefined)(`Kubernetes${SKIPPED}`, { timeout: 600_00
       () => {},
       new AbortController().signal,
     );
-    onTestFinished(async () => void (await system.stop()), 120_000);
+    onTestFinished(async () => {
+      await system.stop();
+    }, 120_000);
     let events = '';
     system.onEvent((event) => (events += `${JSON.stringify(event)}\n`));
     const dialPeer = (): Promise<string> =>

@@ -100,7 +100,9 @@ describe.skipIf(problem !== undefined)(
       };
       const name = `crd/${definition.metadata.name}`;
       await kubectl(undefined, ['create', '--filename=-'], JSON.stringify(definition));
-      onTestFinished(async () => void (await kubectl(undefined, ['delete', name])));
+      onTestFinished(async () => {
+        await kubectl(undefined, ['delete', name]);
+      });
       await kubectl(undefined, ['wait', '--for=condition=Established', name]);
       const fuzzWith = async (group: string, flags = ''): Promise<string> => {
         const manifests = `${ETCD}\n---\n{ apiVersion: ${group}/v1, kind: Backup, metadata: { name: daily } }`;

@@ -96,7 +96,9 @@ test.skipIf(!canMount)(
 );
 
 test('a repeated request does not apply a fault after it has been healed', async () => {
-  onTestFinished(async () => void (await hermes('cluster down')));
+  onTestFinished(async () => {
+    await hermes('cluster down');
+  });
   const read = (): string => readFileSync(calls, 'utf8');
   const env = { HOOKS: '1' };
   for (const line of [`up --target ${target} --nodes 1`, 'fault disk:slow n1', 'heal']) {

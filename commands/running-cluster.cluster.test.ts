@@ -31,7 +31,9 @@ async function hermes(command: string): Promise<string> {
 
 async function up(flags: string): Promise<NodeInfo> {
   await hermes(`cluster up --nodes 1 ${flags}`);
-  onTestFinished(async () => void (await hermes('cluster down')));
+  onTestFinished(async () => {
+    await hermes('cluster down');
+  });
   return withSupervisor('default', async (_, { nodes }) => nodes[0] as NodeInfo);
 }
 

@@ -128,7 +128,10 @@ describe(
       const [port = 0] = await freePorts(LOOPBACK, 1);
       const flags = ['--bind', LOOPBACK, '--port', String(port), '--save', ''];
       const redis = execa('redis-server', flags, { reject: false });
-      onTestFinished(async () => void (redis.kill(), await redis));
+      onTestFinished(async () => {
+        redis.kill();
+        await redis;
+      });
       await execa('sh', ['-c', `until redis-cli -p ${port} ping; do sleep 0.1; done`]);
       const { code, summary, directory } = await fuzzQueue({ redis: port, worker: 'stuck' });
       expect(code, summary).toBe(1);

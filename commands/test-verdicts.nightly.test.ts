@@ -307,7 +307,9 @@ describe('masking', () => {
       inputs: { write: (random) => ({ token: `lease-${random.below(1e9)}` }) },
       actions: {
         read: ({ http, key }) => http.get(`/${key}`),
-        write: async ({ http, key, input }) => void (await http.put(`/${key}`, input)),
+        write: async ({ http, key, input }) => {
+          await http.put(`/${key}`, input);
+        },
       },
       model: 'register',
       ...members,

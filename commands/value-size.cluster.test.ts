@@ -27,7 +27,9 @@ function serve(program: string, args: string): void {
   const path = findProgram({ program, package: program }) as string;
   const server = spawn(path, args.split(' '), { cwd: root, stdio: 'ignore' });
   const exited = once(server, 'exit');
-  onTestFinished(async () => void (server.kill('SIGKILL') && (await exited)));
+  onTestFinished(async () => {
+    if (server.kill('SIGKILL')) await exited;
+  });
 }
 
 async function fuzz(flags: string): Promise<{ code: number | null; output: string }> {
@@ -141,7 +143,9 @@ test('the built-in store keeps half of its memory, also with padded values (nigh
 
 test('a run on a named cluster must read a payload too (nightly)', async () => {
   await start(['cluster', 'up', '--nodes', '3', '--runtime', 'process']).ended;
-  onTestFinished(async () => void (await start(['cluster', 'down']).ended));
+  onTestFinished(async () => {
+    await start(['cluster', 'down']).ended;
+  });
   const counters = '--mix read=1,add=1 --value-size 1000';
   const { code, output } = await fuzz(
     `--cluster default --nemesis none --seed 1 --ops 200 ${counters}`,

@@ -109,8 +109,9 @@ export function etcdClient(mode: string, access: Access): Target {
     modes: MODES,
     failoverMs: 3_000,
     survives: { data: 'disk' },
-    ready: async (node, signal) =>
-      void (await call(node, 'kv/range', { key: keyName(node, 0) }, signal, access)),
+    ready: async (node, signal) => {
+      await call(node, 'kv/range', { key: keyName(node, 0) }, signal, access);
+    },
     teardown: (nodes, signal) =>
       onAnyNode(nodes, async (node) => {
         const gateway = new Gateway(node, access);

@@ -42,7 +42,9 @@ async function twoRuns(target: Target, args: readonly string[] = []): Promise<re
   const used = configureTarget(target, { build: await resolveBuild(target, undefined), args });
   const options = { name: 'shared', nodes: ['n1'], links: 'direct', logDir: state.root } as const;
   const system = (await processRuntime.open(used, options, () => {}, signal)) as ClusterSystem;
-  onTestFinished(async () => void (await system.stop()));
+  onTestFinished(async () => {
+    await system.stop();
+  });
   const address = system.infos.map(({ host, port }) => `${host}:${port}`).join();
   const own = await run(target, address, 'run-1');
   const other = await run(target, address, 'run-10');

@@ -91,7 +91,9 @@ function anomalyTypes(verdict: Verdict): string[] {
 }
 
 /** Removes the last entry of the first list just before the final reads. */
-const loseTail: Bug = (_, store) => void (store.count === OPS + 1 && store.list(0).pop());
+const loseTail: Bug = (_, store) => {
+  if (store.count === OPS + 1) store.list(0).pop();
+};
 
 describe.each(['bank', 'queue', 'log'])('%s', (name) => {
   test('a correct store is valid, and the self-check detects its mutations', async () => {

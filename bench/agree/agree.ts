@@ -126,7 +126,10 @@ const tally = new Map<string, { same: number; known: number; open: number; undec
 function compare(path: string, verdict: Verdict, name: string, result: PeerResult): void {
   const counts = tally.get(name) ?? { same: 0, known: 0, open: 0, undecided: 0 };
   tally.set(name, counts);
-  if (verdict.valid === result.valid) return void counts.same++;
+  if (verdict.valid === result.valid) {
+    counts.same++;
+    return;
+  }
   const reason = explainDisagreement(verdict, result);
   counts[reason.kind]++;
   const label = (valid: PeerResult['valid']): string =>
@@ -150,7 +153,10 @@ let unsupported = 0;
 async function checkWithAll(path: string): Promise<void> {
   const initial = initialFlag ?? inits.get(path) ?? null;
   const peerRequest = await buildRequest(path, initial);
-  if (peerRequest === undefined) return void unsupported++;
+  if (peerRequest === undefined) {
+    unsupported++;
+    return;
+  }
   const transactions = peerRequest.object === 'list-append' || peerRequest.object === 'rw-register';
   const request = {
     ...(initial !== null && { initial }),

@@ -1,7 +1,3 @@
-const { OLDEST, isTooOld } = require('../oldest-node.cjs');
+const { versionError } = require('../oldest-node.cjs');
 
-if (isTooOld) {
-  throw new Error(
-    `The hermes library requires Node ${OLDEST} or later, but this is Node ${process.versions.node}.`,
-  );
-}
+if (versionError !== undefined) throw new Error(versionError);

@@ -55,7 +55,9 @@ const target: Target = {
   },
 
   /** Checks whether a node is ready to serve requests, and throws if it is not. */
-  ready: async (node, signal) => void (await send(node, 'GET', '/ready', undefined, signal)),
+  ready: async (node, signal) => {
+    await send(node, 'GET', '/ready', undefined, signal);
+  },
 
   /**
    * Opens a client for one node. The type `Responses` lists what `invoke` returns for each operation. An operation

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Reader, Writer } from './bytes.ts';
 
@@ -13,8 +13,8 @@ const field = fc.oneof(
   fc.record({ t: fc.constant('utf8' as const), v: fc.string({ unit: 'grapheme' }) }),
 );
 
-test('reads back what was written, even after the buffer grows', () => {
-  fc.assert(
+test('reads back what was written, even after the buffer grows', async () => {
+  await fc.assert(
     fc.property(fc.array(field), (fields) => {
       const w = new Writer(1);
       for (const f of fields) (w[f.t] as (x: unknown) => void).call(w, f.v);
@@ -30,9 +30,9 @@ test('reads back what was written, even after the buffer grows', () => {
   );
 });
 
-test('never throws or reads past the end on garbage input', () => {
+test('never throws or reads past the end on garbage input', async () => {
   const kinds = ['uint', 'u8', 'u32', 'bool', 'bytes', 'maybeBytes', 'latin1', 'utf8'] as const;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array(), fc.array(fc.constantFrom(...kinds)), (bytes, reads) => {
       const r = new Reader(bytes);
       for (const kind of reads) r[kind]();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Clock } from './clock.ts';
 
@@ -43,9 +43,9 @@ test('skews the wall clock independently', () => {
   expect([clock.wallMs(), clock.skewMs, clock.nowUs()]).toEqual([1400, -3600, 0]);
 });
 
-test('is monotonic and predicts when it will first reach a time', () => {
+test('is monotonic and predicts when it will first reach a time', async () => {
   const law = fc.record({ offsetUs: fc.nat(1e9), ppm: fc.integer({ min: -2000, max: 2000 }) });
-  fc.assert(
+  await fc.assert(
     fc.property(law, fc.nat(1e10), fc.nat(1e6), ({ offsetUs, ppm }, at, more) => {
       let trueUs = 0;
       const clock = new Clock(() => trueUs, offsetUs);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
   base64Bytes,
@@ -16,8 +16,8 @@ const bytes = fc.oneof(
   fc.string({ unit: 'binary', maxLength: 40 }).map((text) => Buffer.from(text)),
 );
 
-test('decodes bytes in the same way as Node', () => {
-  fc.assert(
+test('decodes bytes in the same way as Node', async () => {
+  await fc.assert(
     fc.property(bytes, (run) => {
       const node = Buffer.from(run);
       expect(utf8Text(run)).toBe(node.toString('utf8'));
@@ -30,18 +30,18 @@ test('decodes bytes in the same way as Node', () => {
   );
 });
 
-test('encodes text in the same way as Node', () => {
+test('encodes text in the same way as Node', async () => {
   const text = fc.oneof(
     fc.string({ maxLength: 80 }),
     fc.string({ unit: 'binary', maxLength: 80 }),
     fc.array(fc.nat(0xffff)).map((units) => String.fromCharCode(...units)),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(text, (input) => {
       expect([...utf8Bytes(input)]).toEqual([...Buffer.from(input, 'utf8')]);
     }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(bytes, (run) => {
       const node = Buffer.from(run);
       expect([...latin1Bytes(node.toString('latin1'))]).toEqual([...run]);

@@ -1,9 +1,9 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { EventQueue } from './event-queue.ts';
 
-test('pops items in time order, and in insertion order for equal times', () => {
-  fc.assert(
+test('pops items in time order, and in insertion order for equal times', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(20), { maxLength: 300 }), (times) => {
       const queue = new EventQueue<{ at: number; order: number }>();
       times.forEach((at, order) => queue.push(at, { at, order }));
@@ -23,9 +23,9 @@ test('pops items in time order, and in insertion order for equal times', () => {
   );
 });
 
-test('preserves the order when pushes and pops are interleaved', () => {
+test('preserves the order when pushes and pops are interleaved', async () => {
   const operation = fc.option(fc.nat(50));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(operation, { maxLength: 200 }), (operations) => {
       const queue = new EventQueue<number>();
       let model: number[] = [];

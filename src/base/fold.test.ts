@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { fold } from './fold.ts';
 
@@ -56,9 +56,9 @@ test('truncates a diagram at the edge', () => {
   );
 });
 
-test('never breaks or drops a word, and exceeds the width only for a single word', () => {
+test('never breaks or drops a word, and exceeds the width only for a single word', async () => {
   const word = fc.stringMatching(/^[a-z,.:]{1,15}$/);
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(word, { minLength: 1, maxLength: 40 }),
       fc.integer({ min: 20, max: 100 }),

@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Histogram } from './histogram.ts';
 
-test('reports percentiles within 0.8% and never below the true value', () => {
+test('reports percentiles within 0.8% and never below the true value', async () => {
   const values = fc.array(fc.integer({ min: 0, max: 60_000_000_000 }), { minLength: 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(values, fc.integer({ min: 1, max: 100 }), (xs, percent) => {
       const histogram = new Histogram();
       for (const x of xs) histogram.add(x);
@@ -22,9 +22,9 @@ test('reports 0 when empty', () => {
   expect(new Histogram().percentile(99)).toBe(0);
 });
 
-test('gives the same result after a merge as one histogram of all values', () => {
+test('gives the same result after a merge as one histogram of all values', async () => {
   const values = fc.array(fc.integer({ min: 0, max: 1e9 }), { maxLength: 50 });
-  fc.assert(
+  await fc.assert(
     fc.property(values, values, (left, right) => {
       const of = (xs: readonly number[]): Histogram => {
         const histogram = new Histogram();

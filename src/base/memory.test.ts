@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { concatBytes, copyBytes, copyRange, sameBytes, toDataView } from './memory.ts';
 
-test('keeps a copy intact despite later allocations and changes to its source', () => {
+test('keeps a copy intact despite later allocations and changes to its source', async () => {
   const run = fc.uint8Array({ maxLength: 300 });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(run, { maxLength: 200 }), (runs) => {
       const kept = runs.map((bytes) => {
         const source = Buffer.concat([Buffer.from('<'), bytes, Buffer.from('>')]);
@@ -35,8 +35,8 @@ test('compares bytes by content and treats null as equal only to null', () => {
   expect(sameBytes(Buffer.from('ab'), new Uint8Array([97, 98]))).toBe(true);
 });
 
-test('concatenates arrays in the same way as Node', () => {
-  fc.assert(
+test('concatenates arrays in the same way as Node', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.uint8Array({ maxLength: 3000 }), { maxLength: 5 }), (runs) => {
       expect(Buffer.from(concatBytes(runs)).equals(Buffer.concat(runs))).toBe(true);
     }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { FinalSample, History } from '../history/event.ts';
 import { checkHistory, joinVerdicts } from './check.ts';
@@ -343,7 +343,7 @@ test('returns unknown with a reason for a malformed history', () => {
   expect(checkHistory(parseTestHistory('0 invoke read\n0 invoke read')).valid).toBe('unknown');
 });
 
-test('never throws on garbage and never returns valid without an operation', () => {
+test('never throws on garbage and never returns valid without an operation', async () => {
   const value = fc.oneof(
     fc.constantFrom(null, 0, 1, 2, -0, Number.NaN, 2 ** 53, 'a', '', [1], [1, 2], [[], null]),
     fc.jsonValue({ maxDepth: 3 }),
@@ -360,7 +360,7 @@ test('never throws on garbage and never returns valid without an operation', () 
     },
     { requiredKeys: ['process', 'type', 'f', 'value'] },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(event, { maxLength: 8 }), value, (events, initial) => {
       const history = {
         header: { hermes: 1, initial },

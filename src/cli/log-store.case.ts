@@ -50,7 +50,9 @@ const target: Target = {
     command: process.execPath,
     args: ['-e', SERVER, dataDir, listen.host, String(listen.port)],
   }),
-  ready: async (node, signal) => void (await send(node, 'GET', '', signal)),
+  ready: async (node, signal) => {
+    await send(node, 'GET', '', signal);
+  },
   connect: async (node) => ({
     invoke: ({ f, key, value }, signal) =>
       f === 'read'

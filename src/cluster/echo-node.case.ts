@@ -84,7 +84,9 @@ const target: Target = {
     const entry = fileURLToPath(import.meta.url);
     return { command: process.execPath, args: [entry, JSON.stringify(config)], stdin: 'hello\n' };
   },
-  ready: async (node, signal) => void (await status(node, signal)),
+  ready: async (node, signal) => {
+    await status(node, signal);
+  },
   status,
   connect: async (node) => {
     const lines = await Lines.open(node.socket as string);

@@ -132,7 +132,9 @@ const target: Target = {
     const args = [import.meta.filename, name, self.host, `${self.ports['client']}`, url, start];
     return { command: process.execPath, args, env: { BEHAVIOUR } };
   },
-  ready: async (node, signal) => void (await send(`${locate(node)}/ready`, '', signal)),
+  ready: async (node, signal) => {
+    await send(`${locate(node)}/ready`, '', signal);
+  },
   ...(has('has-hooks') && { faults: { apply: async () => ({}), undo: async () => ({}) } }),
   members: {
     returnsEmpty: has('declares'),
@@ -140,8 +142,9 @@ const target: Target = {
       isForgotten: async (node, signal) =>
         (await send(`${locatePrimary(node)}/poll/${node.name}`, '', signal)) === 'true',
     }),
-    join: async (node, signal) =>
-      void (await send(`${locate(node)}/join/${node.name}`, '', signal)),
+    join: async (node, signal) => {
+      await send(`${locate(node)}/join/${node.name}`, '', signal);
+    },
     async leave(node, signal, recipient) {
       if (has('quotes-secrets'))
         throw new Error(`ctl ${process.env['PGPASSWORD']} token=t0ken1234`);

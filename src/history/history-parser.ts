@@ -257,9 +257,10 @@ export class HistoryParser implements RecordSink {
         `"process" is missing, and this event does not match exactly one open operation: ${hasSpareField ? 'specify the field with --map process=FIELD' : 'record the client of each event'}.`,
       );
     }
-    if (
-      !(typeof process === 'string' || (Number.isSafeInteger(process) && (process as number) >= 0))
-    )
+    if (!(
+      typeof process === 'string' ||
+      (Number.isSafeInteger(process) && (process as number) >= 0)
+    ))
       this.#reject(
         `"process" is ${describeValue(process)}; expected a number, "nemesis" or "final".`,
       );

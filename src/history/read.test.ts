@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { UserError } from '../base/user-error.ts';
 import { testDirectory } from './directory.case.ts';
@@ -133,7 +133,7 @@ describe('errors report the file and the line', () => {
   });
 });
 
-test('arbitrary input gives a history or a UserError', () => {
+test('arbitrary input gives a history or a UserError', async () => {
   const field = fc.oneof(
     fc.constantFrom('invoke', 'ok', 'fail', 'info', 'nemesis', 'final', 1, 2, null),
     fc.jsonValue(),
@@ -164,7 +164,7 @@ test('arbitrary input gives a history or a UserError', () => {
       `{"process":1,"type":"invoke","f":"w","value":${'['.repeat(3000)}${']'.repeat(3000)}}`,
     ),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(line, { maxLength: 6 }), (lines) => {
       try {
         expect(Array.isArray(parseHistory(lines.join('\n')).history.events)).toBe(true);

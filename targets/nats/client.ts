@@ -136,8 +136,9 @@ export function natsClient(
       );
       return Promise.any(claims).catch(() => undefined);
     },
-    settled: async (nodes, signal) =>
-      void (await Promise.all(nodes.map((node) => withStreams(node, signal, requireCurrent)))),
+    settled: async (nodes, signal) => {
+      await Promise.all(nodes.map((node) => withStreams(node, signal, requireCurrent)));
+    },
     async connect(node, signal) {
       const connection = await openConnection(node, login, signal);
       const context = { connection, streams: getStreams(node), direct: mode === 'direct' };

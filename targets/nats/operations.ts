@@ -29,7 +29,8 @@ export async function invoke(context: Context, op: Op, signal: AbortSignal): Pro
     case 'read':
       return (await getLast(context, op.key).catch(asDefinite))?.[1] ?? null;
     case 'write':
-      return void (await publish(context, bucket, op));
+      await publish(context, bucket, op);
+      return undefined;
     case 'cas':
       return compareAndSet(context, op);
     case 'send':
@@ -37,7 +38,8 @@ export async function invoke(context: Context, op: Op, signal: AbortSignal): Pro
     case 'poll':
       return poll(context, op).catch(asDefinite);
     case 'enqueue':
-      return void (await publish(context, queue, op));
+      await publish(context, queue, op);
+      return undefined;
     case 'dequeue':
       return dequeue(context, op, signal).catch(asDefinite);
     default:

@@ -60,12 +60,13 @@ export default function amqp({ user, password, path, parameters, tls }: UrlSetti
 function amqpClient(login: Login, quorumArguments: object | undefined): Target {
   const queues = new Map<string, Queue>();
   const options = { durable: true, arguments: quorumArguments ?? { 'x-queue-type': 'classic' } };
-  const requireQueue = async (nodes: readonly NodeInfo[], signal: AbortSignal): Promise<void> =>
-    void (await Promise.all(
+  const requireQueue = async (nodes: readonly NodeInfo[], signal: AbortSignal): Promise<void> => {
+    await Promise.all(
       nodes.map((node) =>
         withChannel(node, login, signal, (channel) => channel.checkQueue(keyPrefix(node))),
       ),
-    ));
+    );
+  };
   const declareQueue = (
     nodes: readonly NodeInfo[],
     signal: AbortSignal,

@@ -43,7 +43,8 @@ function inMode(mode: string, access: Access): Target {
     inMode: (other) => inMode(other, access),
     ready,
     // The leader may not be among the addresses, but a linearizable read succeeds only if there is one.
-    settled: async (nodes, signal) =>
-      void (await Promise.all(nodes.map((node) => client.ready(node, signal)))),
+    settled: async (nodes, signal) => {
+      await Promise.all(nodes.map((node) => client.ready(node, signal)));
+    },
   };
 }

@@ -108,7 +108,9 @@ describe.runIf(findProgram({ program: SERVER, package: SERVER }))('redis', () =>
     const read = async (): Promise<number | undefined> => target.freeBytes?.(nodes[0], signal);
     await expect.poll(read, POLL).toBe(Infinity);
     await send(limited(), 'CONFIG SET maxmemory 50000000');
-    onTestFinished(async () => void (await send(limited(), 'CONFIG SET maxmemory 0')));
+    onTestFinished(async () => {
+      await send(limited(), 'CONFIG SET maxmemory 0');
+    });
     await expect.poll(read, POLL).toBeLessThan(50_000_000);
     expect(await read()).toBeGreaterThan(40_000_000);
   });

@@ -96,8 +96,9 @@ function s3Client(settings: BucketSettings, operations: readonly string[]): Targ
           if (operations.includes('cas')) await requireConditions(bucket, name, timeout);
         }),
       ),
-    settled: async (nodes, signal) =>
-      void (await Promise.all(nodes.map((node) => list(node, signal)))),
+    settled: async (nodes, signal) => {
+      await Promise.all(nodes.map((node) => list(node, signal)));
+    },
     teardown: (nodes, signal) =>
       onAnyNode(nodes, (node) => withBucket(node, (bucket) => bucket.removeAll(signal))),
     async connect(node) {

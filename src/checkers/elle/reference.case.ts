@@ -60,13 +60,11 @@ function edgesOf(txns: readonly Txn[], kind: TxnKind): Map<string, Set<Kind>> {
     );
     if (kind === 'list-append') listEdges(k, readers, { txns, writer, add });
     else {
-      const seen = new Set(readers.map(({ value }) => value));
       const writers = txns.filter(
         ({ type, micros }) =>
           type === 'ok' ||
           (type === 'info' && micros.some(([f, key, v]) => f === 'w' && isSeen(ok, key, v))),
       );
-      void seen;
       for (const { t, value, at } of readers) {
         const before = t.micros.slice(0, at).findLast(([, key]) => key === k);
         if (before !== undefined && before[2] === value) continue;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Value } from '../../base/operation.ts';
 import type { History, HistoryEvent } from '../../history/event.ts';
@@ -527,8 +527,8 @@ const garbage = fc
   });
 
 describe.each(PROPERTIES.map((p) => [p.name, p] as const))('%s', (_, p) => {
-  test('returns verifiable evidence on arbitrary input, and never passes without observations', () => {
-    fc.assert(
+  test('returns verifiable evidence on arbitrary input, and never passes without observations', async () => {
+    await fc.assert(
       fc.property(garbage, (history) => {
         const verdict = checkProperty(history, p);
         if (verdict.valid === 'unknown') expect(verdict.reason).not.toBe('crashed-check');

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { cases } from '../../base/cases.case.ts';
 import { random } from '../../base/random.ts';
@@ -28,7 +28,7 @@ function check(
   return checkSerial(redactHistory(builder.history))!;
 }
 
-test('a result is reported if and only if no allowed order of a random state machine has it', () => {
+test('a result is reported if and only if no allowed order of a random state machine has it', async () => {
   const transitions = fc.array(fc.nat(3), { minLength: 4, maxLength: 4 });
   const mark = fc.constantFrom('', '!', '?');
   const property = fc.property(
@@ -59,7 +59,7 @@ test('a result is reported if and only if no allowed order of a random state mac
       expect(verdict.valid === false).toBe(!isSerial);
     },
   );
-  fc.assert(property, { numRuns: cases(24) });
+  await fc.assert(property, { numRuns: cases(24) });
 });
 
 test('a difference is unknown until the test decides it, and the lines to paste keep its exemptions', () => {

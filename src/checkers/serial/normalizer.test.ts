@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { cases } from '../../base/cases.case.ts';
 import type { Json } from '../../base/operation.ts';
@@ -19,16 +19,16 @@ function compare(serial: Observe, other: Observe, ignore?: string[]): string[] {
 
 const json = fc.jsonValue({ maxDepth: 3 }) as fc.Arbitrary<Json>;
 
-test('random ids, times, orders and other keys never make equal states differ', () => {
+test('random ids, times, orders and other keys never make equal states differ', async () => {
   const property = fc.property(json, fc.nat(), (state, seed) => {
     const source = random(seed);
     const observe: Observe = (execution) => addNoise(state, execution, source);
     expect(compare(observe, observe)).toEqual([]);
   });
-  fc.assert(property, { numRuns: cases(80) });
+  await fc.assert(property, { numRuns: cases(80) });
 });
 
-test('noise never hides a changed value or a duplicated element', () => {
+test('noise never hides a changed value or a duplicated element', async () => {
   const scalar = fc.oneof(fc.nat(1000), fc.boolean(), fc.constantFrom(null, 'open', 'closed'));
   const values = fc.uniqueArray(scalar, { minLength: 2, maxLength: 2 });
   const property = fc.property(values, fc.nat(), ([before = 0, after = 0], seed) => {
@@ -44,10 +44,10 @@ test('noise never hides a changed value or a duplicated element', () => {
     expect(compare(observe(before), observe(after))).toEqual(['state.data[].value']);
     expect(compare(observe(before), observe(before, before))).toEqual(['state.data']);
   });
-  fc.assert(property, { numRuns: cases(40) });
+  await fc.assert(property, { numRuns: cases(40) });
 });
 
-test('arbitrary states can be learned from, and each still equals itself', () => {
+test('arbitrary states can be learned from, and each still equals itself', async () => {
   const property = fc.property(json, json, (a, b) => {
     expect(
       compare(
@@ -56,7 +56,7 @@ test('arbitrary states can be learned from, and each still equals itself', () =>
       ),
     ).toEqual([]);
   });
-  fc.assert(property, { numRuns: cases(300) });
+  await fc.assert(property, { numRuns: cases(300) });
 });
 
 test.each<[string, Observe, Observe]>([
@@ -97,7 +97,7 @@ test('an ignored path may lead through generated member names', () => {
   expect(compare(observe(1), observe(2), ['state.*.tries'])).toEqual(['state[].value.n']);
 });
 
-test('the offset of a timestamp agrees with Date in every format', () => {
+test('the offset of a timestamp agrees with Date in every format', async () => {
   const property = fc.property(fc.integer({ min: 0, max: 5e9 }), (seconds) => {
     const date = new Date(60_000 * Math.floor(seconds / 60) + 7000);
     const iso = date.toISOString();
@@ -105,5 +105,5 @@ test('the offset of a timestamp agrees with Date in every format', () => {
     for (const text of [iso, date.toUTCString(), ...zoned])
       expect(listGenerated(text, 1)).toMatchObject([{ offsetMs: Date.parse(text) - 1 }]);
   });
-  fc.assert(property, { numRuns: cases(200) });
+  await fc.assert(property, { numRuns: cases(200) });
 });

@@ -1,5 +1,5 @@
 /** Tests that a mask hides only the variation that the serial runs have shown. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { cases } from '../../base/cases.case.ts';
 import type { Json } from '../../base/operation.ts';
@@ -58,7 +58,7 @@ function compare(serial: Observe, crashed: Observe, ignore: string[] = []): Verd
   return checkSerial(builder.history)!;
 }
 
-test('another sign or type is a difference, a distant value weakens the pass, and the fix passes', () => {
+test('another sign or type is a difference, a distant value weakens the pass, and the fix passes', async () => {
   const property = fc.property(
     pick(DIFFERENCES),
     pick(OUTLIERS),
@@ -80,16 +80,16 @@ test('another sign or type is a difference, a distant value weakens the pass, an
       expect(isPlainPass(compare(observe(), observe()))).toBe(true);
     },
   );
-  fc.assert(property, { numRuns: cases(12) });
+  await fc.assert(property, { numRuns: cases(12) });
 });
 
-test('a value that varies widely is not reported', () => {
+test('a value that varies widely is not reported', async () => {
   const property = fc.property(pick(WIDE), pick(SHAPES), fc.nat(), (draw, shape, seed) => {
     const source = random(seed);
     const observe: Observe = ({ key }) => shape(draw(source, key));
     expect(compare(observe, observe).valid).not.toBe(false);
   });
-  fc.assert(property, { numRuns: cases(200) });
+  await fc.assert(property, { numRuns: cases(200) });
 });
 
 const lifetime: Observe = ({ key }) => 3_595_000 - key;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { cases } from '../../base/cases.case.ts';
 import type { Json } from '../../base/operation.ts';
@@ -119,7 +119,7 @@ function run({ value, layers, hasCount, seed }: Application, lost: number): Verd
 
 const isPlainPass = (verdict: Verdict): boolean => verdict.valid === true && !verdict.weak;
 
-test('no application with a lost update gets a plain pass, and no corrected one a report', () => {
+test('no application with a lost update gets a plain pass, and no corrected one a report', async () => {
   const property = fc.property(applications, (application) => {
     expect(isPlainPass(run(application, 1))).toBe(false);
     const { comparison } = run(application, 0);
@@ -127,7 +127,7 @@ test('no application with a lost update gets a plain pass, and no corrected one 
       { status: expect.stringMatching(/serial|inconclusive/) },
     ]);
   });
-  fc.assert(property, { numRuns: cases(160) });
+  await fc.assert(property, { numRuns: cases(160) });
 });
 
 test.each<[Application['value'], keyof typeof SHAPES, string]>([

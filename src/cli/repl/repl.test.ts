@@ -19,10 +19,9 @@ beforeEach(async () => {
   targetKind = 'hermes';
   mkdirSync(join(state, 'lab'));
   servers = [
-    await listen(
-      join(state, 'lab', 'control.sock'),
-      (socket) => void new Rpc(socket, socket, describe),
-    ),
+    await listen(join(state, 'lab', 'control.sock'), (socket) => {
+      new Rpc(socket, socket, describe);
+    }),
     await listen(join(state, 'lab', 'n1.sock'), (socket) =>
       socket.on('data', (chunk: Buffer) => {
         for (const request of chunk.toString().split('*').slice(1))

@@ -58,7 +58,9 @@ async function startNode(argv: readonly string[], unprivileged = false) {
     args,
     ...(unprivileged && { unprivileged: { dataDir, argv } }),
   });
-  onTestFinished(async () => void (await node.kill()));
+  onTestFinished(async () => {
+    await node.kill();
+  });
   const pid = node.pid as number;
   const list = (): number[] => [pid, ...findDescendants(pid)];
   const set = (errors: Partial<ClockErrors>): ReturnType<typeof setClocks> =>

@@ -13,7 +13,9 @@ export interface AgentCalls {
 export async function serveDisk(opening: Promise<NodeDisk>): Promise<void> {
   let previous: Promise<unknown> = opening.catch(() => {});
   const handler = createHandler<AgentCalls>('the disk agent', {
-    ready: async () => void (await opening),
+    ready: async () => {
+      await opening;
+    },
     request: (request) => {
       const result = previous.then(async () => (await opening).request(request));
       // A wait for a trap changes nothing, and a later request may be the one that ends it.

@@ -15,7 +15,9 @@ test.skipIf(problem !== undefined)('a pause waits until a slow exec has started'
   const image = await ensureImage(engine, () => {});
   const name = freshName();
   const flags = ['--detach', '--network', 'none', '--name', name, '--entrypoint', INSIDE.node];
-  onTestFinished(async () => void (await engine.call(['rm', '--force', '--volumes', name])));
+  onTestFinished(async () => {
+    await engine.call(['rm', '--force', '--volumes', name]);
+  });
   await engine.call(['run', ...flags, image, ...IDLE]);
   const exec = ['exec', name, INSIDE.node, ...IDLE, 'command'];
   // The removal of the container ends the command with an error.

@@ -77,7 +77,9 @@ describe.skipIf(problem !== undefined)(
       engine = await resolveEngine(undefined);
       image = await ensureImage(engine, () => {});
     });
-    afterEach(async () => void (await stopAllClusters()));
+    afterEach(async () => {
+      await stopAllClusters();
+    });
 
     /** Returns the names of the volumes of a cluster's containers, including anonymous ones, which have no labels. */
     async function listVolumes(name: string): Promise<string[]> {

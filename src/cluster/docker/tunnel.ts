@@ -24,7 +24,7 @@ export class Tunnel {
   readonly #session: ClientHttp2Session;
 
   constructor(readable: Readable, writable: Writable) {
-    const createConnection = (): Duplex => Duplex.from({ readable, writable });
+    const createConnection = (): Duplex => toDuplex(readable, writable);
     this.#session = connectHttp2('http://tunnel', { ...OPTIONS, createConnection });
     // A broken tunnel closes every connection, and the clients report that.
     this.#session.on('error', () => {});
@@ -64,7 +64,7 @@ export class Tunnel {
 
 /** Runs the end of the tunnel that connects to the nodes. Resolves when the tunnel closes. */
 export function serveTunnel(readable: Readable, writable: Writable): Promise<void> {
-  const session = performServerHandshake(Duplex.from({ readable, writable }), OPTIONS);
+  const session = performServerHandshake(toDuplex(readable, writable), OPTIONS);
   session.on('error', () => {});
   session.on('stream', (stream, headers) => {
     const [host = '', port] = (headers[':authority'] ?? '').split(':');
@@ -95,4 +95,9 @@ export function join(socket: Socket, stream: Duplex): void {
   stream.pipe(socket);
   stream.once('close', () => socket.destroySoon());
   socket.once('close', () => stream.unpipe(socket).end().resume());
+}
+
+export function toDuplex(readable: Readable, writable: Writable): Duplex {
+  // @ts-expect-error Node accepts a pair of its own streams, but its types list only a pair of web streams.
+  return Duplex.from({ readable, writable });
 }

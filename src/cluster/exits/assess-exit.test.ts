@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type Circumstance, EXIT_TABLE, type Exit, assessExit } from './assess-exit.ts';
 
@@ -108,7 +108,7 @@ const CHAINS: Exit[][] = [
   ]),
 ];
 
-test('a worse exit never gets a milder effect, whatever the circumstances', () => {
+test('a worse exit never gets a milder effect, whatever the circumstances', async () => {
   const rows = Object.keys(EXIT_TABLE) as Circumstance[];
   // The last rows are consulted only for a crash, and on their own.
   const circumstances = fc.oneof(
@@ -123,5 +123,7 @@ test('a worse exit never gets a milder effect, whatever the circumstances', () =
       expect(ranks, JSON.stringify(chain)).toEqual(ranks.toSorted((a, b) => a - b));
     }
   };
-  fc.assert(fc.property(circumstances, isMonotonic), { examples: rows.map((row) => [[row]]) });
+  await fc.assert(fc.property(circumstances, isMonotonic), {
+    examples: rows.map((row) => [[row]]),
+  });
 });

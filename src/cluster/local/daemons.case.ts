@@ -32,7 +32,9 @@ export async function expectDaemonsReached(runtime: Runtime, prefix = ''): Promi
   const name = freshName();
   const options = { name, nodes: ['n1', 'n2'], links: 'direct' } as const;
   const system = await runtime.open(target, options, () => {}, new AbortController().signal);
-  onTestFinished(async () => void (await system.stop()));
+  onTestFinished(async () => {
+    await system.stop();
+  });
   const ask = (node: string, ms?: number): Promise<string> =>
     request(findNode(system.infos ?? [], node), 'hello', ms).catch(({ message }: Error) => message);
   const first = await ask('n1');

@@ -25,7 +25,9 @@ test.runIf(hasNetns)("netns: a kill spares a tool that runs in the node's namesp
   const options = { name: freshName(), nodes: ['n1'], links: 'direct' } as const;
   const { signal } = new AbortController();
   const system = await netnsRuntime.open(createTarget(process.execPath), options, () => {}, signal);
-  onTestFinished(async () => void (await system.stop()));
+  onTestFinished(async () => {
+    await system.stop();
+  });
   const flag = `${state.root}/killed`;
   const script = `until [ -e ${flag} ]; do sleep 0.05; done; echo spared`;
   const output = system.exec?.('n1', ['sh', '-c', script]);
@@ -39,7 +41,9 @@ test.runIf(hasNetns)('netns: a port that another process takes stops only its no
   const options = { name: freshName(), nodes: ['n1'], links: 'direct' } as const;
   const { signal } = new AbortController();
   const system = await netnsRuntime.open(createTarget(process.execPath), options, () => {}, signal);
-  onTestFinished(async () => void (await system.stop()));
+  onTestFinished(async () => {
+    await system.stop();
+  });
   const node = findNode(system.infos ?? [], 'n1');
   const event = new Promise((resolve) => system.onEvent(resolve));
   await inject(system, { id: 1, kind: 'kill', nodes: ['n1'], awaitsRestart: false });

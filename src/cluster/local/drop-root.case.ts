@@ -43,7 +43,9 @@ export async function openProgram(
   };
   const options = { name: 'report', nodes: ['n1'], links: 'direct', logDir } as const;
   const system = await runtime.open(target, options, () => {}, new AbortController().signal);
-  onTestFinished(async () => void (await system.stop()));
+  onTestFinished(async () => {
+    await system.stop();
+  });
   return system;
 }
 

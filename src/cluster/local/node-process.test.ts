@@ -100,7 +100,9 @@ test.each(['inherited/n1', 'constant'])(
     const started = [victim, other].map((node) => node.start(['sleep', '60'], program));
     delete process.env[MARKER_VARIABLE];
     await Promise.all(started);
-    onTestFinished(async () => void (await other.kill()));
+    onTestFinished(async () => {
+      await other.kill();
+    });
     await victim.kill();
     expect(await other.hold(true)).toBe(true);
   },

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { FRAME_FORMAT, PROTOCOL_KIND } from '../wire/frames.ts';
 import { FrameCutter } from './frame-cutter.ts';
@@ -18,8 +18,8 @@ const streams = fc.record({
   modes: fc.array(fc.boolean(), { minLength: 1, maxLength: 20 }),
 });
 
-test('passes every byte once and in order for any chunking and mode changes', () => {
-  fc.assert(
+test('passes every byte once and in order for any chunking and mode changes', async () => {
+  await fc.assert(
     fc.property(streams, ({ payloads, sizes, modes }) => {
       const frames = payloads.map(frame);
       const sent = Buffer.concat(frames);

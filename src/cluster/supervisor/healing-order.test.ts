@@ -1,5 +1,5 @@
 /** Forces the orders of requests in which a fault could be in effect after it has been healed. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { aborted } from '../../base/aborted.ts';
 import { cases, TEST_SEED } from '../../base/cases.case.ts';
@@ -38,7 +38,7 @@ test('no fault remains after any order of slow requests, failures, restarts and 
   const ms = fc.integer({ min: 0, max: 300 });
   const requests = fc.array(fc.record({ delayMs: ms, fails: fc.boolean() }), { maxLength: 12 });
   const lifetimes = fc.array(fc.record({ startMs: ms, forMs: ms }), { minLength: 1, maxLength: 3 });
-  const property = fc.asyncProperty(requests, lifetimes, ms, async (script, faults, restartMs) => {
+  const property = fc.property(requests, lifetimes, ms, async (script, faults, restartMs) => {
     const remaining = [...script];
     const armed = new Set<number>();
     const healed = new Set<number>();

@@ -184,8 +184,9 @@ export class Supervisor {
 
   #methods(caller: Rpc): Methods<ControlCalls> {
     const cluster = this.#cluster;
-    const forEachNode = async (action: (info: NodeInfo) => unknown): Promise<void> =>
-      void (await Promise.all(cluster.infos.map(action)));
+    const forEachNode = async (action: (info: NodeInfo) => unknown): Promise<void> => {
+      await Promise.all(cluster.infos.map(action));
+    };
     return {
       describe: () => this.#describe(),
       prepare: () => cluster.prepare(),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { redactAddresses } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -29,7 +29,7 @@ test.each([
   expect(() => parseAddressList(text)).toThrow(message);
 });
 
-test('reads any password, encoded or not, and its masked form keeps the hosts', () => {
+test('reads any password, encoded or not, and its masked form keeps the hosts', async () => {
   const raw = fc
     .stringMatching(/^[a-z][a-z0-9@:/?#&,=!$*+ -]{3,12}z$/)
     .filter((text) => !/:\d|:\/\//.test(text));
@@ -39,7 +39,7 @@ test('reads any password, encoded or not, and its masked form keeps the hosts', 
       .string({ unit: 'grapheme', minLength: 1 })
       .map((text) => [text, encodeURIComponent(text)] as const),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(forms, ([password, written]) => {
       const text = `mysql://app:${written}@db1:1,db2:2/shop`;
       expect(parseAddressList(text).url).toMatchObject({ user: 'app', password, path: 'shop' });
@@ -48,7 +48,7 @@ test('reads any password, encoded or not, and its masked form keeps the hosts', 
   );
 });
 
-test('throws only user errors, and none contains the password', () => {
+test('throws only user errors, and none contains the password', async () => {
   const tokens = [
     'redis',
     '://',
@@ -67,7 +67,7 @@ test('throws only user errors, and none contains the password', () => {
     '\n',
   ];
   const junk = fc.array(fc.constantFrom(...tokens)).map((parts) => parts.join(''));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom('redis://', 'x://', ''), junk, (scheme, rest) => {
       try {
         parseAddressList(`${scheme}app:hunter2@${rest}`);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { readU32, Writer } from '../../base/bytes.ts';
 import {
@@ -44,8 +44,8 @@ const shown = (list: readonly { kind: number; payload: Uint8Array }[]): Frame[] 
   list.map((f) => ({ kind: f.kind, payload: Buffer.from(f.payload).toString('hex') }));
 
 describe('a frame stream', () => {
-  test('is parsed the same for any chunking', () => {
-    fc.assert(
+  test('is parsed the same for any chunking', async () => {
+    await fc.assert(
       fc.property(frames, fc.array(fc.nat(200)), (list, cuts) => {
         const bytes = write(list);
         const at = [...new Set(cuts.map((c) => c % (bytes.length + 1)))].toSorted((a, b) => a - b);
@@ -55,8 +55,8 @@ describe('a frame stream', () => {
     );
   });
 
-  test('is shared with a consumer of runs, in order', () => {
-    fc.assert(
+  test('is shared with a consumer of runs, in order', async () => {
+    await fc.assert(
       fc.property(frames, fc.nat(200), (list, cut) => {
         const got: Frame[] = [];
         const record = (kind: number, bytes: Uint8Array, start: number, end: number): void =>
@@ -90,8 +90,8 @@ describe('a frame stream', () => {
     expect(FRAME_FORMAT.isProtocol(Uint8Array.of(1, 0, 0, 0, LINK_KIND.fragment), 0)).toBe(true);
   });
 
-  test("has the same boundaries under the link proxy's format", () => {
-    fc.assert(
+  test("has the same boundaries under the link proxy's format", async () => {
+    await fc.assert(
       fc.property(frames, (list) => {
         const bytes = write(list);
         const starts: number[] = [];
@@ -115,8 +115,8 @@ describe('malformed data', () => {
     expect(FRAME_FORMAT.frameBytes(tooLong, 0)).toBeUndefined();
   });
 
-  test('never makes the reader throw', () => {
-    fc.assert(
+  test('never makes the reader throw', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array()), (p) => void read(p.map((x) => Buffer.from(x)))),
     );
   });

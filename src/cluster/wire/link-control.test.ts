@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { FrameReader } from './frames.ts';
 import {
@@ -51,8 +51,8 @@ describe('link control', () => {
     expect(payload(other, readHello)).toEqual([undefined]);
   });
 
-  test('never throws on random input', () => {
-    fc.assert(
+  test('never throws on random input', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array(), (garbage) => {
         const bytes = Buffer.from(garbage);
         for (const read of [readHello, readAuth, readPing]) read(bytes, 0, bytes.length);

@@ -1,5 +1,5 @@
 import { latin1Text } from '../../base/encodings.ts';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Writer } from '../../base/bytes.ts';
 import type { Result, StringCommand } from '../../base/operation.ts';
@@ -62,8 +62,8 @@ function read(chunks: readonly Buffer[]): Reply[] {
 }
 
 describe('replies', () => {
-  test('round-trip in RESP3 for any chunking', () => {
-    fc.assert(
+  test('round-trip in RESP3 for any chunking', async () => {
+    await fc.assert(
       fc.property(fc.array(replies, { maxLength: 4 }), fc.array(fc.nat(100)), (list, cuts) => {
         const bytes = write(list, 3);
         const at = [...new Set(cuts.map((c) => c % (bytes.length + 1)))].toSorted((a, b) => a - b);
@@ -127,8 +127,8 @@ describe('replies', () => {
     expect(() => read([Buffer.from(text)])).toThrow(RespError);
   });
 
-  test('throws only RespError on random input', () => {
-    fc.assert(
+  test('throws only RespError on random input', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array()), (chunks) => {
         try {
           read(chunks.map((p) => Buffer.from(p)));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { cases, TEST_SEED } from '../../base/cases.case.ts';
 import { WorkloadError } from '../../base/client-error.ts';
@@ -192,7 +192,7 @@ describe('a mistake names its line', () => {
     ['a;\n-- transaction read\nb;', 'f.sql:3: hermes reserves the name read'],
   ])('%j', (body, message) => expect(() => trace(body)).toThrow(message));
 
-  test('for any text', () => {
+  test('for any text', async () => {
     const pieces = [
       '\n',
       ' ',
@@ -236,7 +236,7 @@ describe('a mistake names its line', () => {
         }
       },
     );
-    expect(fc.check(property, { numRuns: cases(1000), seed: TEST_SEED }).counterexample).toBeNull();
+    await fc.assert(property, { numRuns: cases(1000), seed: TEST_SEED });
   });
 });
 

@@ -183,7 +183,9 @@ describe.each(DIALECTS)('%s', (dialect) => {
     `-- setup\n${setup.replaceAll(/COPY (\w+)/g, `CREATE TABLE $1 ${like}`).replace('ORIGINAL', original)}\n-- transaction t\n${transaction};\n-- invariant i\n${query}`;
   const runs = join(server.dir, 'runs');
 
-  beforeAll(async () => void (await server.query(OBJECTS[dialect])));
+  beforeAll(async () => {
+    await server.query(OBJECTS[dialect]);
+  });
 
   test('a transaction has its effect in production, or the omission is named', async () => {
     const before = await server.dump();

@@ -38,7 +38,9 @@ function monitorModel(mayExit: string[] = []) {
     ports: new Map([['api', async () => api.isClosed]]),
     isOwner: true,
     closedLimitMs: 10_000,
-    emit: (event) => void (event.type === 'exit' && crashes.push(event)),
+    emit: (event) => {
+      if (event.type === 'exit') crashes.push(event);
+    },
     readLog: () => ({ log: LOG }),
     isCancelled: () => false,
   });

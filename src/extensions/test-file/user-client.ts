@@ -207,8 +207,7 @@ function findCloser(client: unknown): string | undefined {
 /** Calls a method of a user's client if it exists. Its errors are of no interest, and its result is not awaited. */
 function invoke(client: unknown, name: string | undefined, ...args: unknown[]): void {
   const method = name === undefined ? undefined : getMember(client, name);
-  if (typeof method === 'function')
-    (async () => void (await method.apply(client, args)))().catch(ignore);
+  if (typeof method === 'function') Promise.try(() => method.apply(client, args)).catch(ignore);
 }
 
 /** Some clients, such as those of Knex and postgres.js, are functions with methods. */

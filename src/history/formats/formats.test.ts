@@ -1,7 +1,7 @@
 import { gzipSync } from 'node:zlib';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
 import { testDirectory } from '../directory.case.ts';
@@ -128,7 +128,7 @@ test('reads every format from a gzipped file', async () => {
   expect((await readHistory(path)).history.events).toHaveLength(3);
 });
 
-test('returns a history or throws a UserError for arbitrary input', () => {
+test('returns a history or throws a UserError for arbitrary input', async () => {
   const piece = fc.oneof(
     fc.constantFrom(
       ...EDN,
@@ -150,7 +150,7 @@ test('returns a history or throws a UserError for arbitrary input', () => {
     ),
     fc.string(),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(piece, { maxLength: 12 }), (chunks) => {
       try {
         parseHistory(chunks.join(' '));

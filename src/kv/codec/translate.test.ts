@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Op, Result, Value } from '../../base/operation.ts';
 import {
@@ -47,8 +47,8 @@ describe('value encoding', () => {
     expect(decodeValue(b('12345.xxx'), filled)).toBe('12345.xxx');
   });
 
-  test('round-trips integers with any amount of padding', () => {
-    fc.assert(
+  test('round-trips integers with any amount of padding', async () => {
+    await fc.assert(
       fc.property(fc.maxSafeInteger(), fc.nat(64), (n, valueBytes) => {
         expect(decodeValue(encodeValue(n, valueBytes), { ...plain, valueBytes })).toBe(n);
       }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Bytes } from '../../base/operation.ts';
 import { packEdit } from '../resp/collections/edits.ts';
@@ -91,8 +91,8 @@ const command: fc.Arbitrary<RmwCommand> = fc.oneof(
   fc.record({ f: fc.constant('add' as const), key, delta: number }),
 );
 
-test('evaluates every read-modify-write like the reference implementation', () => {
-  fc.assert(
+test('evaluates every read-modify-write like the reference implementation', async () => {
+  await fc.assert(
     fc.property(command, content, (c, value) => {
       const got = described(evaluate(c, value === null ? null : b(value), LIMIT));
       expect(got).toEqual(reference(c, value));
@@ -101,8 +101,8 @@ test('evaluates every read-modify-write like the reference implementation', () =
   );
 });
 
-test('does not mutate the existing value', () => {
-  fc.assert(
+test('does not mutate the existing value', async () => {
+  await fc.assert(
     fc.property(command, bytes, (c, value) => {
       const before = Buffer.from(value);
       evaluate(c, value, LIMIT);
@@ -145,7 +145,7 @@ test('string commands neither modify nor create a collection', () => {
   ).toMatchObject({ next: undefined, result: { code: 'ERR' } });
 });
 
-test('an Evaluator gives the same results and value as evaluating each update separately', () => {
+test('an Evaluator gives the same results and value as evaluating each update separately', async () => {
   const delta = fc.constantFrom(
     1n,
     -7n,
@@ -161,7 +161,7 @@ test('an Evaluator gives the same results and value as evaluating each update se
     value.map((old): UpdateCommand => ({ f: 'cas', key: 'k', expected: old, value: b('5') })),
     fc.constant<UpdateCommand>({ f: 'delete', key: 'k' }),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(update), (updates) => {
       const evaluator = new Evaluator(null, LIMIT);
       let current: Bytes | null = null;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { extendListing, keysAfter, newListing, RUN_KEYS } from './listing.ts';
 
@@ -20,12 +20,12 @@ function listed(keys: readonly string[], cursor: string | null, runKeys?: number
 }
 
 describe('key listing', () => {
-  test('yields all keys after the cursor in byte order, however they are split into runs', () => {
+  test('yields all keys after the cursor in byte order, however they are split into runs', async () => {
     const key = fc.string({
       unit: fc.integer({ min: 0, max: 255 }).map((c) => String.fromCharCode(c)),
       maxLength: 3,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.uniqueArray(key),
         fc.option(key),

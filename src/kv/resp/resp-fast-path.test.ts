@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { retainCommand } from '../codec/borrowed-command.ts';
 import { ReusableCommand } from './resp-fast-path.ts';
@@ -65,8 +65,8 @@ const request = fc
   .map(([first, rest]) => encodeRequest([first, ...rest]));
 const cutPoints = fc.array(fc.nat(), { maxLength: 6 });
 
-test('the fast path yields the same requests however the stream is split', () => {
-  fc.assert(
+test('the fast path yields the same requests however the stream is split', async () => {
+  await fc.assert(
     fc.property(fc.array(request), cutPoints, (requests, at) => {
       const bytes = Buffer.concat(requests);
       expect(parseStream(cut(bytes, at), true)).toEqual(parseStream([bytes], false));
@@ -74,9 +74,9 @@ test('the fast path yields the same requests however the stream is split', () =>
   );
 });
 
-test('the fast path fails on an invalid stream exactly like the general parser', () => {
+test('the fast path fails on an invalid stream exactly like the general parser', async () => {
   const corrupted = fc.tuple(fc.array(request, { minLength: 1 }), fc.nat(), fc.nat(255));
-  fc.assert(
+  await fc.assert(
     fc.property(corrupted, ([requests, at, byte]) => {
       const bytes = Buffer.concat(requests);
       bytes[at % bytes.length] = byte;

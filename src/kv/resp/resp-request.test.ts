@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test, vi } from 'vitest';
 import { RequestParser, splitInline } from './resp-request.ts';
 import { encodeRequest, RespError } from '../../cluster/wire/resp.ts';
@@ -25,8 +25,8 @@ const words = (...list: readonly string[][]): string[][] =>
   list.map((args) => args.map((arg) => Buffer.from(arg, 'latin1').toString('hex')));
 
 describe('pipelined requests', () => {
-  test('are parsed identically however the stream is split', () => {
-    fc.assert(
+  test('are parsed identically however the stream is split', async () => {
+    await fc.assert(
       fc.property(requests, fc.array(fc.nat(300)), (list, cuts) => {
         const bytes = Buffer.concat(list.map((args) => encodeRequest(args)));
         const at = [...new Set(cuts.map((c) => c % (bytes.length + 1)))].toSorted((a, b) => a - b);
@@ -99,8 +99,8 @@ describe('protocol errors', () => {
     expect(() => read([Buffer.from('*1\r\n$999999999\r\n')])).toThrow(RespError);
   });
 
-  test('never cause any other exception', () => {
-    fc.assert(
+  test('never cause any other exception', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array()), (chunks) => {
         try {
           read(chunks.map((p) => Buffer.from(p)));

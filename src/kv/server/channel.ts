@@ -3,7 +3,13 @@
  * no public interface for this on accepted sockets, so a socket without the expected handle uses the stream instead.
  */
 import { writeSync } from 'node:fs';
-import { connect, Socket, type SocketConstructorOpts, type TcpNetConnectOpts } from 'node:net';
+import {
+  type BoundSocket,
+  connect,
+  Socket,
+  type SocketConstructorOpts,
+  type TcpNetConnectOpts,
+} from 'node:net';
 import { Writer } from '../../base/bytes.ts';
 
 const INITIAL_BYTES = 1024;
@@ -66,6 +72,6 @@ function reopen(accepted: Socket, options: SocketConstructorOpts): Socket {
   const handle = internals._handle;
   if (handle?.fd === undefined || accepted.pending) return accepted;
   internals._handle = null;
-  const socket = new Socket({ ...options, handle } as SocketConstructorOpts);
+  const socket = new Socket({ ...options, handle: handle as unknown as BoundSocket });
   return socket.on('close', () => accepted.destroy());
 }

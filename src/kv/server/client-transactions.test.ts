@@ -1,5 +1,5 @@
 import { connect } from 'node:net';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { encodeRequest, type Reply, ReplyParser } from '../../cluster/wire/resp.ts';
 import type { Replica } from './host-command.ts';
@@ -40,7 +40,7 @@ function sendLines(lines: readonly string[], inline = false): Promise<string[]> 
       : Buffer.concat(lines.map((line) => encodeRequest(line.split(' ')))),
   );
   return new Promise((resolve) => {
-    socket.on('data', (piece) => {
+    socket.on('data', (piece: Buffer) => {
       parser.push(piece);
       for (let reply = parser.next(); reply !== undefined; reply = parser.next()) got.push(reply);
       if (got.length < lines.length) return;
@@ -99,7 +99,7 @@ test('DISCARD and RESET end a rejected transaction, a second MULTI does not, and
 test('executes a write only outside a rejected MULTI, for any sequence of commands', async () => {
   const word = fc.constantFrom('SET', 'SET', 'MULTI', 'EXEC', 'DISCARD', 'WATCH k', 'EXEC x');
   await fc.assert(
-    fc.asyncProperty(fc.array(word, { minLength: 1, maxLength: 30 }), async (words) => {
+    fc.property(fc.array(word, { minLength: 1, maxLength: 30 }), async (words) => {
       written = [];
       const lines = words.map((w, i) => (w === 'SET' ? `SET k${i} v` : w));
       const replies = await sendLines(lines);

@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import { TEST_SEED } from '../../base/cases.case.ts';
 import {
@@ -33,7 +33,7 @@ test('reads what it wrote, and names a corrupt file', async () => {
   await expect(readClusterFile(dir)).rejects.toThrow('cluster does not contain a valid identity');
 });
 
-test('rejects any other value in a field, and accepts unknown fields', () => {
+test('rejects any other value in a field, and accepts unknown fields', async () => {
   const parseWith = (field: string, value: unknown) =>
     parseClusterRecord(JSON.stringify({ ...RECORD, [field]: value }));
   const property = fc.property(fc.jsonValue(), (value) => {
@@ -42,5 +42,5 @@ test('rejects any other value in a field, and accepts unknown fields', () => {
     expect(parseWith('peers', { n2: value })).toBeUndefined();
     expect(parseWith('later', value)).toMatchObject(RECORD);
   });
-  fc.assert(property, { seed: TEST_SEED });
+  await fc.assert(property, { seed: TEST_SEED });
 });

@@ -127,7 +127,10 @@ function runPipelines(
   const isDone = (): boolean => history.count('ok') >= 60 || history.count('info') >= 8;
   let activeClients = 3;
   const loop = (send: ReturnType<typeof connect>): void => {
-    if (isDone() || history.calls.length > 300) return void activeClients--;
+    if (isDone() || history.calls.length > 300) {
+      activeClients--;
+      return;
+    }
     send(nextPipeline(), (isOpen) => {
       const waitUs = rng.below(1 + (isOpen && isOrdered ? scenario.thinkUs : unitUs));
       driver.at(driver.world.atUs + waitUs, () => loop(isOpen ? send : connect()));

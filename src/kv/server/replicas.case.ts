@@ -263,7 +263,7 @@ export class Connection implements AsyncDisposable {
   private constructor(socket: Socket) {
     this.socket = socket;
     const parser = new ReplyParser();
-    socket.on('data', (piece) => {
+    socket.on('data', (piece: Buffer) => {
       parser.push(piece);
       for (let reply = parser.next(); reply !== undefined; reply = parser.next())
         this.#waiting.shift()?.done(reply);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Writer } from '../../base/bytes.ts';
 import { RetransmissionFilter } from './retransmission-filter.ts';
@@ -68,13 +68,13 @@ class Sender {
   }
 }
 
-test('a retransmission never passes while the connection holds a copy', () => {
+test('a retransmission never passes while the connection holds a copy', async () => {
   const step = fc.record({
     kind: fc.constantFrom('send', 'resend', 'resend', 'tick', 'acknowledge'),
     length: fc.constantFrom(16, 16_000, 300_000),
     choice: fc.nat(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 40, maxLength: 80 }), (steps) => {
       const sender = new Sender();
       let sent = 0;

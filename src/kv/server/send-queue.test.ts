@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Reader, Writer } from '../../base/bytes.ts';
 import { FrameReader } from '../../cluster/wire/frames.ts';
@@ -96,9 +96,9 @@ test('exactly the messages that lose no fragment are reassembled', () => {
   }
 });
 
-test('arbitrary fragments yield only bytes that were sent', () => {
+test('arbitrary fragments yield only bytes that were sent', async () => {
   const header = fc.tuple(fc.nat(1), fc.nat(4), fc.nat(3), fc.nat(3));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(header, fc.nat(3)), { minLength: 50 }), (fragments) => {
       const reassembler = new Reassembler();
       for (const [fields, length] of fragments) {

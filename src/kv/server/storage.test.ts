@@ -183,7 +183,9 @@ describe('a large checkpoint', () => {
           seen.largestRead = Math.max(seen.largestRead, end - start);
           return BODY.subarray(start, end);
         },
-        discard: () => void seen.discarded++,
+        discard: () => {
+          seen.discarded++;
+        },
       },
     };
     const failures: string[] = [];

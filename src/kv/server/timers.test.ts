@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Timers } from './timers.ts';
 
@@ -18,8 +18,8 @@ function due(timers: Timers, now: number): string[] {
 }
 
 describe('timers', () => {
-  test('behave like a simple table of deadlines', () => {
-    fc.assert(
+  test('behave like a simple table of deadlines', async () => {
+    await fc.assert(
       fc.property(steps, (list) => {
         const timers = new Timers();
         const table = new Map<string, number>();

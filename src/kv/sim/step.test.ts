@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
 import { formatStep, NO_DEADLINE, parseStep, type Step } from './step.ts';
@@ -43,8 +43,8 @@ const steps = fc
   .tuple(action, fc.nat(9999), fc.nat(1e9))
   .map(([a, id, atUs]) => ({ ...a, id, atUs }) as Step);
 
-test('round-trips a step, ignoring any trailing comment', () => {
-  fc.assert(
+test('round-trips a step, ignoring any trailing comment', async () => {
+  await fc.assert(
     fc.property(steps, (step) => {
       expect(parseStep(formatStep(step))).toEqual(step);
       expect(parseStep(`  ${formatStep(step)}   # got INV k0 # n1`)).toEqual(step);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type Op, overlapping, sequential } from '../history.case.ts';
 import type { TestEvent } from '../history.ts';
@@ -86,7 +86,7 @@ function referenceCheck(history: readonly TestEvent[]): { lost: number[]; never:
   return { lost: of('lost'), never: of('never') };
 }
 
-test('agrees with the reference implementation on random histories', () => {
+test('agrees with the reference implementation on random histories', async () => {
   const elements = [0, 1, 2, 3];
   const ops = fc.array(
     fc.oneof(
@@ -95,11 +95,11 @@ test('agrees with the reference implementation on random histories', () => {
     ),
     { minLength: 1, maxLength: 12 },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       ops,
-      fc.infiniteStream(fc.nat(3)),
-      fc.infiniteStream(fc.boolean()),
+      fc.iterator(fc.nat(3), { minLength: Infinity }),
+      fc.iterator(fc.boolean(), { minLength: Infinity }),
       (some, moves, oks) => {
         let next = 0;
         const all = some.flatMap((op, i): Op[] => {
@@ -111,7 +111,7 @@ test('agrees with the reference implementation on random histories', () => {
         const steps = all
           .flatMap((op, i) => [
             { at: 2 * i, step: ['invoke', i, op] as const },
-            { at: 2 * i + 1 + 2 * moves.next().value, step: ['end', i, op] as const },
+            { at: 2 * i + 1 + 2 * moves.next().value!, step: ['end', i, op] as const },
           ])
           .toSorted((a, b) => a.at - b.at);
         const history = overlapping(steps.map(({ step }) => step));

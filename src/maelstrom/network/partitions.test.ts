@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
 import { randomPartitions } from './partitions.ts';
@@ -12,8 +12,8 @@ test('draws the same partitions for equal seeds and different ones otherwise', (
   expect(cuts('a')).not.toEqual(cuts('b'));
 });
 
-test('every partition cuts a link and keeps a majority connected; in a ring each node sees a different majority', () => {
-  fc.assert(
+test('every partition cuts a link and keeps a majority connected; in a ring each node sees a different majority', async () => {
+  await fc.assert(
     fc.property(fc.nat(), fc.integer({ min: 2, max: 9 }), (seed, n) => {
       const nodes = names(n);
       const cuts = randomPartitions(random(seed), nodes, timing);

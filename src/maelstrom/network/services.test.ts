@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
 import type { Body } from '../../cluster/wire/node-protocol/message.ts';
@@ -25,8 +25,8 @@ test('lin-tso returns increasing timestamps', () => {
   expect([1, 2, 3].map(() => tso.handle('a', { type: 'ts' })['ts'])).toEqual([0, 1, 2]);
 });
 
-test('seq-kv allows stale reads, but reads are monotonic and a writer sees the latest state', () => {
-  fc.assert(
+test('seq-kv allows stale reads, but reads are monotonic and a writer sees the latest state', async () => {
+  await fc.assert(
     fc.property(fc.nat(), fc.array(fc.nat(3), { minLength: 40, maxLength: 120 }), (seed, turns) => {
       const kv = named('seq-kv', seed);
       const seen = new Map<number, number>();

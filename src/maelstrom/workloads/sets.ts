@@ -37,7 +37,9 @@ export const broadcast: MaelstromWorkload = {
   idempotent: new Set(['read']),
   connect: (send, _, { topology }) => ({
     ...addAndReadClient(send, 'message', ['messages', listOf(anything)]),
-    setup: async () => void (await send('topology', { topology }, { type: 'topology_ok' })),
+    setup: async () => {
+      await send('topology', { topology }, { type: 'topology_ok' });
+    },
   }),
   requests: () => adds('broadcast'),
   final: finalRead,

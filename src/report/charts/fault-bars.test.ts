@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { assignLanes } from './fault-bars.ts';
 
-test('never overlaps items in a lane and uses the minimum number of lanes', () => {
+test('never overlaps items in a lane and uses the minimum number of lanes', async () => {
   const extent = fc.record({ from: fc.nat(500), width: fc.integer({ min: 1, max: 90 }) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(extent, { maxLength: 40 }), (drawn) => {
       const items = drawn
         .map(({ from, width }) => ({ from, to: from + width }))

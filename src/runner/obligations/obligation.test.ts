@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Verdict } from '../../checkers/verdict.ts';
 import { prepareTest } from '../../extensions/extensions.ts';
@@ -43,7 +43,7 @@ const record = (fault: Fault) => ({ fault, bitten: true, counters: {} }) as Faul
 const grade = (verdict: Verdict) =>
   verdict.valid === true && verdict.weak ? 'weak' : verdict.valid;
 
-test('a record without the evidence for any one obligation is never a plain pass', () => {
+test('a record without the evidence for any one obligation is never a plain pass', async () => {
   const obligations = [RECOVERY, oweUptime('api1'), ...STEPS];
   const evidence = [
     ...obligations.slice(0, 2).map(({ name }) => ({ name, isMet: true })),
@@ -51,7 +51,7 @@ test('a record without the evidence for any one obligation is never a plain pass
   ];
   const kinds = fc.subarray(['partition', 'pause', 'kill', 'messages', 'clock'], { minLength: 1 });
   const requests = fc.option(kinds, { nil: undefined, freq: 3 });
-  fc.assert(
+  await fc.assert(
     fc.property(requests, fc.nat(), fc.boolean(), (nemesis, seed, interrupted) => {
       const { faults: planned, owedFaults } = makePlan({ runtime: 'sim', nemesis }, seed, context);
       const faults = planned.map(record);

@@ -1,5 +1,5 @@
 import { deflateSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Definite, type Op, type Outcome, type Value } from '../../base/operation.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
@@ -27,8 +27,8 @@ function connect(invoke: Client['invoke']): Promise<Client> {
 }
 
 describe('the codec', () => {
-  test('restores every integer', () => {
-    fc.assert(
+  test('restores every integer', async () => {
+    await fc.assert(
       fc.property(fc.maxSafeInteger(), fc.nat(5000), fc.boolean(), (id, size, mixed) => {
         const codec = new PayloadCodec(7, { bytes: size + 1, ...(mixed && { mixed }) });
         expect(codec.decode(codec.encode(id))).toBe(id);
@@ -36,9 +36,9 @@ describe('the codec', () => {
     );
   });
 
-  test('detects any change', () => {
+  test('detects any change', async () => {
     const payload = encode(12) as string;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat(100), fc.nat(100), fc.string(), (from, length, text) => {
         const changed = payload.slice(0, from) + text + payload.slice(from + length);
         if (changed !== payload) expect(decode(changed)).toMatch(/^damaged value: [\w ()-]*$/);
@@ -127,7 +127,7 @@ describe('a budget', () => {
   test('bounds all revisions, and never changes the outcome of a compare-and-set', async () => {
     const operation = fc.tuple(fc.nat(2), fc.boolean(), fc.nat(5), fc.nat(5));
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.nat(3000),
         fc.array(operation, { size: 'medium' }),
         async (limit, operations) => {
@@ -161,7 +161,7 @@ describe('a budget', () => {
   test('bounds the revisions of lists of any length, and gives payloads to all elements of a list or to none', async () => {
     const keys = fc.array(fc.nat(3), { size: 'medium', maxLength: 40 });
     await fc.assert(
-      fc.asyncProperty(fc.nat(10_000), keys, async (limit, appends) => {
+      fc.property(fc.nat(10_000), keys, async (limit, appends) => {
         const lists: Value[][] = [[], [], [], []];
         let bytes = 0;
         const append: Client['invoke'] = async ({ value }) => {

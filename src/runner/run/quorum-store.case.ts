@@ -78,7 +78,9 @@ const target: Target = {
     command: process.execPath,
     args: ['-e', SERVER, name, JSON.stringify(places)],
   }),
-  ready: async (node, signal) => void (await send(node, 'ready', signal)),
+  ready: async (node, signal) => {
+    await send(node, 'ready', signal);
+  },
   connect: async (node) => ({
     invoke: ({ f, key, value }, signal) =>
       send(node, `${node.run}-${key}/${f === 'read' ? '' : JSON.stringify(value)}`, signal),

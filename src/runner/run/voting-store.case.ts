@@ -118,15 +118,18 @@ const target: Target = {
     ];
     return { command: process.execPath, args, env: { STORE_DIR, DEFECT } };
   },
-  ready: async (node, signal) => void (await send(node, 'ping', signal)),
+  ready: async (node, signal) => {
+    await send(node, 'ping', signal);
+  },
   members: {
     async join(node, signal) {
       if (has('admits-no-node') && node.name === 'n4') throw new Error('still joining');
       await send(node, 'ping', signal);
     },
     // The requests during the handovers change nothing, so that only an episode can remove the leader.
-    leave: async (node, signal, recipient) =>
-      void (recipient ?? (await send(node, 'leave', signal))),
+    leave: async (node, signal, recipient) => {
+      if (recipient === undefined) await send(node, 'leave', signal);
+    },
   },
   connect: async (node) => ({
     invoke: async ({ f, key, value }, signal) =>

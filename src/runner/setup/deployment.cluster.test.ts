@@ -20,7 +20,9 @@ test('--time-scale reaches a new cluster and the runs that share it', async () =
   const options = { run, logDir: state.root, trace: false, onPhase: () => {}, signal };
   for (const [i, sharedWith] of [undefined, run].entries()) {
     const system = await deployment.open(plan, target, { ...options, sharedWith });
-    onTestFinished(async () => void (await system.stop()));
+    onTestFinished(async () => {
+      await system.stop();
+    });
     const at = vi.spyOn(system, 'at');
     const { id } = await inject(system, { id: i + 1, kind: 'kill', nodes: ['n1'] });
     expect(await undo(system, id)).toMatchObject({ bitten: true });

@@ -1,12 +1,12 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { prepareTest } from '../../extensions/extensions.ts';
 import { parseShard, selectShardSeeds, shardInfo } from './shard.ts';
 
 const range = (count: number): number[] => Array.from({ length: count }, (_, i) => 5 + i);
 
-test('assigns each seed to exactly one shard, in order, with sizes that differ by at most one', () => {
-  fc.assert(
+test('assigns each seed to exactly one shard, in order, with sizes that differ by at most one', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 300 }), fc.integer({ min: 1, max: 300 }), (count, of) => {
       fc.pre(of <= count);
       const seeds = range(count);

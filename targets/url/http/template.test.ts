@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { cases } from '../../../src/base/cases.case.ts';
 import { Definite } from '../../../src/base/operation.ts';
@@ -131,10 +131,10 @@ test('a 64-bit version is not rounded', () => {
   expect(selectVersion(entry, { status: 200, body })).toBe('1152921504606846977');
 });
 
-test('a value is either read back unchanged or not sent', () => {
+test('a value is either read back unchanged or not sent', async () => {
   const { entries } = parse({ read, write });
   const scalar = fc.oneof(fc.integer(), fc.string(), fc.json());
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(scalar, fc.array(scalar)), (value) => {
       let body;
       try {
@@ -149,7 +149,7 @@ test('a value is either read back unchanged or not sent', () => {
   );
 });
 
-test('a damaged template either yields requests or is rejected with a message', () => {
+test('a damaged template either yields requests or is rejected with a message', async () => {
   const valid = { read, write, cas, headers: { A: '${TOKEN}' } };
   const names =
     'get put body headers value version encoding absent mismatch rejected ok status __proto__'.split(
@@ -170,7 +170,7 @@ test('a damaged template either yields requests or is rejected with a message', 
   const withText = fc
     .tuple(fc.constantFrom(YAML, JSON.stringify(valid)), fc.nat(200), fc.nat(5), piece)
     .map(([text, at, removed, added]) => text.slice(0, at) + added + text.slice(at + removed));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(withField, withText), (text) => {
       let template;
       try {

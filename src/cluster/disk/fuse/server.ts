@@ -47,7 +47,9 @@ export async function runServer(directory: string): Promise<void> {
   process.on('uncaughtException', (error) => exit(error.stack));
   const starting = start(directory);
   const handler = createHandler<AgentCalls>('the FUSE server', {
-    ready: async () => void (await starting),
+    ready: async () => {
+      await starting;
+    },
     request: async (request) => control(await starting, request),
   });
   new Rpc(process.stdin, process.stdout, handler);

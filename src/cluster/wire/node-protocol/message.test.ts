@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { anything, listOf, mapOf, tuple, integer, findResponseProblem } from './schema.ts';
 import { jsonKey, parseJson, integerText } from './json.ts';
@@ -12,8 +12,8 @@ test('round-trips numbers of any length and distinguishes 1.0 from 1', () => {
   expect(integerText(parseJson('1.5'))).toBeUndefined();
 });
 
-test('compares JSON deeply, regardless of key order', () => {
-  fc.assert(
+test('compares JSON deeply, regardless of key order', async () => {
+  await fc.assert(
     fc.property(fc.jsonValue(), (value) => {
       const turned = (x: unknown): unknown => {
         if (Array.isArray(x)) return x.map(turned);
@@ -31,7 +31,7 @@ test('compares JSON deeply, regardless of key order', () => {
   );
 });
 
-test('parses a line or describes its problem, and never throws', () => {
+test('parses a line or describes its problem, and never throws', async () => {
   expect(readMessage('{"src":"n0","dest":"c1","body":{"type":"echo_ok"}}')).toMatchObject({
     dest: 'c1',
   });
@@ -39,7 +39,7 @@ test('parses a line or describes its problem, and never throws', () => {
   expect(readMessage('[1]')).toContain('"src"');
   expect(readMessage('{"src":"n0","dest":3,"body":{}}')).toContain('"dest" is 3');
   expect(readMessage('{"src":"n0","dest":"n1"}')).toContain('"body" is missing');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(fc.string(), fc.json()), (line) => {
       const read = readMessage(line);
       expect(typeof read === 'string' ? read.length : typeof read.src).toBeTruthy();

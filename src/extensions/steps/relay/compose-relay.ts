@@ -4,6 +4,7 @@ import { performServerHandshake, type ServerHttp2Stream } from 'node:http2';
 import { connect, type Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { INSIDE } from '../../../cluster/docker/inside-paths.ts';
+import { toDuplex } from '../../../cluster/docker/tunnel.ts';
 import type { PreparedCluster, PreparedNode } from '../../../cluster/runtime.ts';
 import {
   AGENT_GROUP,
@@ -61,10 +62,7 @@ export class ComposeRelay implements Relay {
     const socket = connect(await cluster.spawn(from, argv, AGENT_GROUP));
     this.#sockets.push(socket);
     await once(socket, 'connect');
-    const session = performServerHandshake(
-      Duplex.from({ readable: socket, writable: socket }),
-      SESSION_OPTIONS,
-    );
+    const session = performServerHandshake(toDuplex(socket, socket), SESSION_OPTIONS);
     const ready = Promise.withResolvers<void>();
     const clients = new Map<number, Duplex>();
     session.on('error', () => {});
@@ -93,8 +91,10 @@ function withoutResets(stream: ServerHttp2Stream): Resettable {
   let trailers = {};
   const duplex = new Duplex({
     read: () => void stream.resume(),
-    write: (chunk: Buffer, _, done) =>
-      void (stream.writable ? stream.write(chunk, () => done()) : done()),
+    write: (chunk: Buffer, _, done) => {
+      if (stream.writable) stream.write(chunk, () => done());
+      else done();
+    },
     final(done) {
       stream.end();
       done();

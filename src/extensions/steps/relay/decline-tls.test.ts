@@ -1,6 +1,6 @@
 import { PassThrough } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Adjustments } from './adjustments.ts';
 import { classifyLogin, declineTls, withoutTlsOffer } from './decline-tls.ts';
@@ -40,12 +40,12 @@ test.each([
   expect(classifyLogin(protocol, Buffer.concat([first, last]))).toBe(login);
 });
 
-test('accepts arbitrary bytes', () => {
+test('accepts arbitrary bytes', async () => {
   const bytes = fc.array(fc.constantFrom(0, 0, 0, 1, 4, 10, 69, 82, 255), {
     maxLength: 40,
     size: 'max',
   });
-  fc.assert(
+  await fc.assert(
     fc.property(bytes, (list) => {
       const chunk = Buffer.from(list);
       for (const each of [chunk, mysql(0, `\n${chunk.toString('latin1')}`)]) {

@@ -106,7 +106,9 @@ export class SerialOracle implements Oracle {
       ...options,
       queue,
       isStopped,
-      replay: async ({ key, ...task }) => void (await this.#runSchedule(task, key)),
+      replay: async ({ key, ...task }) => {
+        await this.#runSchedule(task, key);
+      },
       runControls: (calls, times) => this.#runControls(calls, times),
     });
   }

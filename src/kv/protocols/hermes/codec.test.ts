@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Reader, Writer } from '../../../base/bytes.ts';
 import { toDataView } from '../../../base/memory.ts';
@@ -64,8 +64,8 @@ function encode(m: HermesMessage): { kind: number; bytes: Buffer } {
   return { kind, bytes: Buffer.from(w.view()) };
 }
 
-test('round-trips every message under the frame kind that corresponds to its name', () => {
-  fc.assert(
+test('round-trips every message under the frame kind that corresponds to its name', async () => {
+  await fc.assert(
     fc.property(message, (m) => {
       const { kind, bytes } = encode(m);
       expect(hermesCodec.kinds[kind - PROTOCOL_KIND]).toBe(m.kind);
@@ -83,8 +83,8 @@ test('copies values so that the receive buffer can be reused', () => {
   expect(decoded).toMatchObject({ value: Buffer.from('abc') });
 });
 
-test('rejects a truncated message or one with trailing bytes', () => {
-  fc.assert(
+test('rejects a truncated message or one with trailing bytes', async () => {
+  await fc.assert(
     fc.property(message, fc.nat(), (m, cut) => {
       const { kind, bytes } = encode(m);
       const short = bytes.subarray(0, cut % bytes.length);
@@ -95,8 +95,8 @@ test('rejects a truncated message or one with trailing bytes', () => {
   );
 });
 
-test('never throws on random bytes, and re-encodes whatever it decodes identically', () => {
-  fc.assert(
+test('never throws on random bytes, and re-encodes whatever it decodes identically', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 16, max: 25 }), fc.uint8Array(), (kind, bytes) => {
       const m = hermesCodec.decode(kind, new Reader(bytes));
       if (m === undefined) return;
@@ -116,7 +116,7 @@ test('rejects unknown flags, unknown kinds and versions beyond the safe integer 
   expect(hermesCodec.decode(large.kind, new Reader(large.bytes))).toBeUndefined();
 });
 
-test('decodes in place exactly what the codec decodes, unless a number has more than 28 bits', () => {
+test('decodes in place exactly what the codec decodes, unless a number has more than 28 bits', async () => {
   const reused = new ReusableMessage();
   const inPlace = (kind: number, bytes: Buffer): HermesMessage | undefined => {
     const data = toDataView(Buffer.concat([Buffer.of(1), bytes]));
@@ -129,7 +129,7 @@ test('decodes in place exactly what the codec decodes, unless a number has more 
   const keyMessage = message.filter(
     (m) => ['INV', 'ACK', 'VAL'].includes(m.kind) && !('claim' in m),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(keyMessage, numbers, fc.nat(), fc.nat(255), (large, smaller, at, byte) => {
       const { kind, bytes } = encode({ ...large, ...smaller });
       expect(inPlace(kind, bytes)).toEqual(hermesCodec.decode(kind, new Reader(bytes)));

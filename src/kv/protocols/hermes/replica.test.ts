@@ -1,6 +1,6 @@
 import { scaledTiming } from '../protocol.ts';
 import { HERMES_TIMING } from './timing.ts';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Command, NodeRef, Result } from '../../../base/operation.ts';
 import { type Config, type Effects, NO_EFFECTS, type ProtocolEvent } from '../machine.ts';
@@ -150,8 +150,8 @@ describe('message counts', () => {
   });
 });
 
-test('never fails a write under contention, and the replicas converge', () => {
-  fc.assert(
+test('never fails a write under contention, and the replicas converge', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(4), { minLength: 5, maxLength: 60 }), fc.nat(), (at, seed) => {
       const c = new Cluster(5, { seed });
       const ids = at.map((node, i) => {
@@ -322,7 +322,7 @@ const input = fc.oneof(
   }),
 );
 
-test('never throws on arbitrary peer messages and never responds twice', () => {
+test('never throws on arbitrary peer messages and never responds twice', async () => {
   const commands: Command[] = [
     get(),
     set('a'),
@@ -335,7 +335,7 @@ test('never throws on arbitrary peer messages and never responds twice', () => {
     x2: fc.boolean(),
     x3: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(input, { maxLength: 60 }), options, (inputs, opts) => {
       const c = new Cluster(3, { options: opts });
       for (const i of inputs) {

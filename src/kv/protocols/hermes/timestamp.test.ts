@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
   type Ts,
@@ -14,9 +14,9 @@ import {
 const ts: fc.Arbitrary<Ts> = fc.record({ v: fc.nat(3), c: fc.nat(130), g: fc.nat(2) });
 const large: fc.Arbitrary<Ts> = fc.record({ v: fc.maxSafeNat(), c: fc.nat(), g: fc.nat() });
 
-test('orders timestamps totally and lexicographically', () => {
+test('orders timestamps totally and lexicographically', async () => {
   const list = (t: Ts) => [t.v, t.c, t.g];
-  fc.assert(
+  await fc.assert(
     fc.property(ts, ts, ts, (a, b, c) => {
       const different = list(a).findIndex((x, i) => x !== list(b)[i]);
       const reference = different < 0 ? 0 : list(a)[different]! < list(b)[different]! ? -1 : 1;
@@ -29,8 +29,8 @@ test('orders timestamps totally and lexicographically', () => {
   );
 });
 
-test('treats equal versions as equal without the tie-break', () => {
-  fc.assert(
+test('treats equal versions as equal without the tie-break', async () => {
+  await fc.assert(
     fc.property(ts, ts, (a, b) => {
       expect(Math.sign(compareVersions(a, b))).toBe(Math.sign(a.v - b.v));
     }),
@@ -48,8 +48,8 @@ test('gives each node disjoint virtual ids that identify it', () => {
     }
 });
 
-test('round-trips timestamps through distinct strings', () => {
-  fc.assert(
+test('round-trips timestamps through distinct strings', async () => {
+  await fc.assert(
     fc.property(fc.oneof(ts, large), fc.oneof(ts, large), (a, b) => {
       if (compareTs(a, ZERO) === 0) expect(formatTs(a)).toBe('0');
       expect(parseTs(formatTs(a))).toEqual(a);

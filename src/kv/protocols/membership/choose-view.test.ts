@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
 import { type View, firstView, includesRef } from '../membership.ts';
@@ -334,7 +334,7 @@ test('considers a non-member stable from the moment it is connected to all live 
   expect([...dead.detector.connectedSinceUs.keys()]).toEqual([2]);
 });
 
-test('proposes only valid views for any connectivity, which keep enough copies and converge', () => {
+test('proposes only valid views for any connectivity, which keep enough copies and converge', async () => {
   const bit = fc.boolean();
   const knownNodes = fc.record({
     inc: fc.constantFrom(1, 2),
@@ -348,7 +348,7 @@ test('proposes only valid views for any connectivity, which keep enough copies a
     fulls: fc.uniqueArray(fc.nat(4), { minLength: 1 }),
     steady: fc.uniqueArray(fc.nat(4)),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(situation, ({ nodes, cut, fulls, steady }) => {
       const shadows = [0, 1, 2, 3, 4].filter((id) => !fulls.includes(id)).map((id) => ref(id, 2));
       const view = nextView(five, refs(...fulls.toSorted((a, b) => a - b)), shadows.slice(0, 1));

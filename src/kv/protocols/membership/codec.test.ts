@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Reader, Writer } from '../../../base/bytes.ts';
 import type { View } from '../membership.ts';
@@ -81,9 +81,9 @@ const { kinds, encode, decode } = membershipMessages;
 const plain = <T>(x: T): T => structuredClone(x);
 
 describe('messages', () => {
-  test('round-trips every kind, also when embedded in a larger structure', () => {
+  test('round-trips every kind, also when embedded in a larger structure', async () => {
     expect(messages.length).toBe(kinds.length);
-    fc.assert(
+    await fc.assert(
       fc.property(message, (m) => {
         const w = new Writer();
         const number = encode(m, w);
@@ -99,8 +99,8 @@ describe('messages', () => {
     );
   });
 
-  test('rejects a truncated message or one with trailing bytes', () => {
-    fc.assert(
+  test('rejects a truncated message or one with trailing bytes', async () => {
+    await fc.assert(
       fc.property(message, fc.nat(), (m, at) => {
         const w = new Writer();
         const number = encode(m, w);
@@ -114,8 +114,8 @@ describe('messages', () => {
     );
   });
 
-  test('never throws on random bytes', () => {
-    fc.assert(
+  test('never throws on random bytes', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 32, max: 52 }),
         fc.uint8Array({ maxLength: 60 }),
@@ -146,8 +146,8 @@ describe('messages', () => {
     expect(decode(nack, new Reader(w.view()))).toBeUndefined();
   });
 
-  test('formats every kind of message', () => {
-    fc.assert(
+  test('formats every kind of message', async () => {
+    await fc.assert(
       fc.property(message, (m) => {
         expect(formatMembershipMessage(m)).toMatch(new RegExp(`^${m.kind}`));
         expect(formatMembershipMessage(m)).not.toMatch(/undefined|\n/);
@@ -166,8 +166,8 @@ describe('records', () => {
     left: flag,
   });
 
-  test('round-trips records and rejects truncated ones', () => {
-    fc.assert(
+  test('round-trips records and rejects truncated ones', async () => {
+    await fc.assert(
       fc.property(record, fc.nat(), (one, at) => {
         const w = new Writer();
         acceptorRecords.encode(one, w);

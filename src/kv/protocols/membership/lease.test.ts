@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { firstView } from '../membership.ts';
 import {
@@ -13,9 +13,9 @@ import {
 } from './lease.ts';
 
 describe('the grantor waits longer than the leaseholder uses the lease (L-4)', () => {
-  test('holds for any clock drift within the bound and any request delay', () => {
+  test('holds for any clock drift within the bound and any request delay', async () => {
     const rate = fc.double({ min: 1 - MAX_DRIFT, max: 1 + MAX_DRIFT, noNaN: true });
-    fc.assert(
+    await fc.assert(
       fc.property(
         rate,
         rate,

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Bytes } from '../../../base/operation.ts';
 import { readKind } from '../../codec/value-kind.ts';
@@ -17,7 +17,7 @@ const splice = fc.record({
 
 const hex = (bytes: Bytes): string => Buffer.from(bytes).toString('hex');
 
-test('behaves like an array and never mutates a value that it has returned', () => {
+test('behaves like an array and never mutates a value that it has returned', async () => {
   const property = fc.property(fc.array(splice, { maxLength: 40, size: 'max' }), (splices) => {
     let entries = new Entries('list', null);
     const reference: Bytes[] = [];
@@ -39,7 +39,7 @@ test('behaves like an array and never mutates a value that it has returned', () 
     }
     for (const [value, asItWas] of stored) expect(hex(value)).toBe(asItWas);
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });
 
 test('keeps the stored byte format of a collection stable', () => {

@@ -5,8 +5,8 @@
 import { once } from 'node:events';
 import { connect as connectHttp2 } from 'node:http2';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
-import { Duplex } from 'node:stream';
-import { join } from '../../../../cluster/docker/tunnel.ts';
+import type { Duplex } from 'node:stream';
+import { join, toDuplex } from '../../../../cluster/docker/tunnel.ts';
 import { type AgentMessage, HEADER, SESSION_OPTIONS } from '../agent-protocol.ts';
 import { resetConnection } from '../reset.ts';
 import { type Destination, Redirection } from './redirection.ts';
@@ -15,8 +15,7 @@ import { type Destination, Redirection } from './redirection.ts';
 const FIRST_PORT = 29_100;
 const SOCKET_OPTIONS = { noDelay: true, allowHalfOpen: true };
 
-const createConnection = (): Duplex =>
-  Duplex.from({ readable: process.stdin, writable: process.stdout });
+const createConnection = (): Duplex => toDuplex(process.stdin, process.stdout);
 const session = connectHttp2('http://relay', { ...SESSION_OPTIONS, createConnection });
 const redirection = new Redirection(process.argv.slice(2), listen);
 let nextPort = FIRST_PORT;
