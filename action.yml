@@ -1,5 +1,5 @@
 name: hermes hunt
-description: Searches a replicated system for consistency bugs. It needs a Linux runner with Node 20 or later.
+description: Searches a replicated system for consistency bugs. It needs a Linux runner, and adds Node 26 to the PATH.
 inputs:
   flags:
     description: The flags of hermes hunt. Quotes group words, but nothing is expanded.
@@ -13,6 +13,10 @@ inputs:
 runs:
   using: composite
   steps:
+    - uses: actions/setup-node@v6
+      with:
+        node-version: 26
+        package-manager-cache: false
     - name: Build hermes
       shell: bash
       working-directory: ${{ github.action_path }}

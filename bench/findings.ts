@@ -16,7 +16,6 @@ import { parseArgs } from 'node:util';
 import { gzipSync } from 'node:zlib';
 import { checkHistory } from '../src/checkers/check.ts';
 import { parseHistory } from '../src/history/read.ts';
-import { isProgram } from '../src/base/modules/is-program.ts';
 import type { Finding } from '../src/search/findings/finding.ts';
 import { getFinding, FINDINGS, isReproduced } from '../src/kv/bugs/findings.ts';
 import type { Results } from '../src/runner/run/results.ts';
@@ -97,7 +96,7 @@ async function saveHistory(finding: Finding, { anomalies, files }: Results): Pro
   await writeFile(file, gzipSync(upTo(end), { level: 9 }));
 }
 
-if (isProgram(import.meta.url)) {
+if (import.meta.main) {
   const { values, positionals } = parseArgs({
     allowPositionals: true,
     options: {

@@ -11,7 +11,6 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { getOrCreate } from '../src/base/get-or-create.ts';
 import { quantile } from '../src/base/quantile.ts';
 import { sleep } from '../src/base/timers.ts';
 import { buildFault, injectFault } from '../src/cluster/supervisor/faults.ts';
@@ -45,8 +44,8 @@ const cluster = `bench-${process.pid}`;
 const samples = new Map<string, Map<string, number[]>>();
 
 function record(row: string, runtime: string, value: number): void {
-  const byRuntime = getOrCreate(samples, row, () => new Map<string, number[]>());
-  getOrCreate(byRuntime, runtime, (): number[] => []).push(value);
+  const byRuntime = samples.getOrInsertComputed(row, () => new Map<string, number[]>());
+  byRuntime.getOrInsertComputed(runtime, (): number[] => []).push(value);
 }
 
 async function time<T>(row: string, runtime: string, work: () => Promise<T>): Promise<T> {

@@ -15,7 +15,6 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { execa } from 'execa';
-import { getOrCreate } from '../src/base/get-or-create.ts';
 import { aligned } from '../src/report/text.ts';
 import { METER } from './meter.ts';
 
@@ -37,7 +36,7 @@ const lists = new Map<string, number[]>();
 let observations = 0;
 const server = createServer(({ url = '' }, response) => {
   const [, key = '', id] = url.split('/');
-  const list = getOrCreate(lists, key, () => []);
+  const list = lists.getOrInsertComputed(key, () => []);
   if (id === undefined) observations += 1;
   else list.push(Number(id));
   response.setHeader('content-type', 'application/json').end(JSON.stringify(list));

@@ -27,7 +27,7 @@ function createStore(
 }
 
 function outcome(code: number, ...phrases: string[]): Outcome {
-  const pattern = phrases.map((phrase) => `(?=.*${phrase.replaceAll(/[.()[\]]/g, '\\$&')})`);
+  const pattern = phrases.map((phrase) => `(?=.*${RegExp.escape(phrase)})`);
   return { code, text: expect.stringMatching(new RegExp(`^${pattern.join('')}`)) };
 }
 

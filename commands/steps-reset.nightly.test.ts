@@ -54,8 +54,8 @@ test.skipIf(problem !== undefined).each([
   { timeout: 600_000 },
   async (nemesis, application) => {
     const services = {
-      store: { image: 'node:24-slim', command: ['node', '-e', STORE], expose: [80] },
-      api: { image: 'node:24-slim', command: ['node', '-e', application], depends_on: ['store'] },
+      store: { image: 'node:26-slim', command: ['node', '-e', STORE], expose: [80] },
+      api: { image: 'node:26-slim', command: ['node', '-e', application], depends_on: ['store'] },
     };
     const file = join(root, 'app.hermes.ts');
     writeFileSync(file, TEST);

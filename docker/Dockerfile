@@ -2,7 +2,7 @@
 # To build it manually from a clone: npm ci && npm run build && docker build -t hermes -f docker/Dockerfile .
 
 # Node and the tools that inject network faults into a container.
-FROM node:24-bookworm-slim AS base
+FROM node:26-bookworm-slim AS base
 RUN apt-get update \
  && apt-get install --yes --no-install-recommends iproute2 iptables \
  && rm -rf /var/lib/apt/lists/* \

@@ -18,7 +18,7 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       - run: npm ci
       # Ubuntu 24.04 denies unprivileged users the namespaces that partitions need. A self-hosted machine outlives the job,

@@ -62,7 +62,7 @@ export async function bundle(
     oxc: { jsx: { runtime: 'automatic', importSource: 'preact' } },
     build: {
       write: false,
-      target: 'es2024',
+      target: 'es2025',
       modulePreload: false,
       rolldownOptions: {
         checks: { pluginTimings: false },

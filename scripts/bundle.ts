@@ -55,7 +55,8 @@ export async function writeBundle(root: string, plugins: Plugin[]): Promise<stri
       emptyOutDir: false,
       minify: false,
       sourcemap: true,
-      target: 'node22',
+      // An older Node parses the library before the version check runs, so `using` must be compiled to ES2025.
+      target: ['node26', 'es2025'],
       rolldownOptions: {
         checks: { pluginTimings: false, ineffectiveDynamicImport: false },
         input: Object.fromEntries(
@@ -113,7 +114,7 @@ const minifyChunks: Plugin = {
     const isLibrary = name.startsWith('library-');
     const { code, map, errors } = await minify('chunk.js', text, {
       module: true,
-      compress: isLibrary && { target: 'node22', keepNames: { function: true, class: true } },
+      compress: isLibrary && { target: 'node26', keepNames: { function: true, class: true } },
       mangle: { keepNames: true },
       codegen: { removeWhitespace: isLibrary },
       sourcemap: !isLibrary,

@@ -21,7 +21,7 @@ jobs:
         part: ${{ fromJSON((github.event_name == 'schedule' || github.ref_type == 'tag') && '[0,1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16]' || '[0]') }}
     # The tests need Debian's servers, network namespaces and a Docker engine of their own.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       # With cgroup v2, an engine cannot enable controllers in a private cgroup namespace whose root has processes.
       options: --privileged --init --cgroupns=host
       volumes: [/var/lib/docker]
@@ -57,7 +57,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       # The tests build their images from this machine's programs.
       - run: sudo apt-get update && sudo apt-get install --yes --no-install-recommends etcd-server redis-server
       - run: kind create cluster --wait 5m
@@ -80,7 +80,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@v6
         with:
-          node-version: 24
+          node-version: 26
       - run: npm ci
       - run: node bin/run.js fuzz --runtime sim --seed 1
       - run: node bin/run.js fuzz --seed 1

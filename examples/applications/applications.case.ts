@@ -23,7 +23,7 @@ const START_POSTGRES = `
 
 /** Each substitute has the programs of this machine, and by default behaves as the official image does. */
 const SUBSTITUTES: Readonly<Record<string, () => Promise<Service>>> = {
-  'node:24-slim': async () => ({
+  'node:26-slim': async () => ({
     image: await ensureBase(await resolveEngine(undefined), () => {}),
   }),
   'redis:7': async () => ({

@@ -1,7 +1,6 @@
 /** Lists what every mode of every system promises, and generates the last section of `targets.md` from that list. */
 import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { getOrCreate } from '../../src/base/get-or-create.ts';
 import type { Mode } from '../../src/base/mode.ts';
 import { loadTarget, TARGETS } from '../../src/runner/setup/user-modules.ts';
 import { loadUrlTarget } from '../../src/cluster/target/url-target.ts';
@@ -143,7 +142,7 @@ function describeCaveats(system: System, owners: Map<string, System>): string[] 
     const { condition, text } = same[0] as Caveat;
     const modes = same.map(({ mode }) => mode);
     const scope = modes.length < system.modes.length ? ` in ${nameModes(modes)}` : '';
-    const owner = getOrCreate(owners, text, () => system);
+    const owner = owners.getOrInsertComputed(text, () => system);
     return `Caveat${scope}${condition}: ${owner === system ? text : `as for ${nameSystem(owner)}.`}`;
   });
 }

@@ -2,7 +2,6 @@
  * Keeps secrets out of everything that hermes prints or stores. A secret is first recognized by its position, in a URL or
  * under a name such as `DB_PASSWORD`. From then on, it is also recognized by its value in free text, such as a log line.
  */
-import { getOrCreate } from './get-or-create.ts';
 import { listOpaqueValues } from './opaque-values.ts';
 
 /** The placeholder that replaces a secret. */
@@ -270,7 +269,7 @@ function rememberCredential(name: string, value: string, ownPrefix: string | und
 /** Remembers one form of a credential, such as `followCredentials` reports in another process. */
 export function addCredential(form: string): void {
   const [word = ''] = (form.match(WORD) ?? []).toSorted((a, b) => b.length - a.length);
-  const forms = getOrCreate(credentials, word, () => new Set());
+  const forms = credentials.getOrInsertComputed(word, () => new Set());
   if (forms.has(form)) return;
   forms.add(form);
   for (const follower of followers) follower(form);
@@ -314,9 +313,7 @@ function replaceSecrets(text: string, mask: (secret: string, next: string) => st
   const found = [...knownSecrets, ...candidates].filter((secret) => text.includes(secret));
   if (found.length === 0 && !text.includes('://')) return text;
   // One secret may contain another, so the longest comes first. A single pass keeps a secret from matching within a mask.
-  const sources = found
-    .sort((a, b) => b.length - a.length)
-    .map((secret) => secret.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&'));
+  const sources = found.sort((a, b) => b.length - a.length).map(RegExp.escape);
   const masked =
     found.length === 0
       ? text
@@ -339,7 +336,7 @@ function isCoincidence(secret: string, text: string, at: number): boolean {
 
 /** A digit that follows the secret must not become part of its number. */
 function numberMask(secret: string, next: string): string {
-  const number = getOrCreate(maskNumbers, secret, () => maskNumbers.size + 1);
+  const number = maskNumbers.getOrInsertComputed(secret, () => maskNumbers.size + 1);
   return `${MASK}${number}${/\d/.test(next) ? '*' : ''}`;
 }
 

@@ -2,7 +2,6 @@
  * Represents a history as operations, each an invocation with its completion (`pair-calls.ts`). The events of a key are
  * numbered by rank, which replaces time and rules out ties.
  */
-import { getOrCreate } from '../base/get-or-create.ts';
 import type { Op, Outcome, Value } from '../base/operation.ts';
 import type { HistoryEvent } from '../history/event.ts';
 
@@ -53,7 +52,7 @@ export function groupByKey(calls: readonly Call[]): Map<KeyName, readonly Call[]
   let lastKey: KeyName;
   calls.forEach((call) => {
     const { key } = call.invoke;
-    if (group === undefined || key !== lastKey) group = getOrCreate(groups, key, () => []);
+    if (group === undefined || key !== lastKey) group = groups.getOrInsertComputed(key, () => []);
     lastKey = key;
     group.push(call);
   });

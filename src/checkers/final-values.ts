@@ -3,7 +3,6 @@
  * in it, with or without the indeterminate ones. Any other value may come from a node that only lags, so it proves a
  * loss only if every node has returned it in a read that is marked as current.
  */
-import { getOrCreate } from '../base/get-or-create.ts';
 import type { Value } from '../base/operation.ts';
 import { isTxnKind } from '../history/columnar/txns.ts';
 import type { History, HistoryEvent } from '../history/event.ts';
@@ -89,7 +88,7 @@ function listRounds(reads: FinalValues['reads']): Call[][] {
   for (const ofKey of reads.values()) {
     const distinct = new Map(ofKey.map((read) => [valueId(read.end?.value), read]));
     for (const [i, read] of [...distinct.values()].entries())
-      getOrCreate(rounds, i, () => []).push(read);
+      rounds.getOrInsertComputed(i, () => []).push(read);
   }
   return [...rounds.values()];
 }

@@ -2,7 +2,6 @@
 import { outcomeFromError, outcomeFromValue } from '../base/client-outcome.ts';
 import { findNonJson } from '../base/json.ts';
 import type { Op, Value } from '../base/operation.ts';
-import { getOrCreate } from '../base/get-or-create.ts';
 import type { History } from './event.ts';
 import { recordInMemory } from './recorder.ts';
 
@@ -46,7 +45,7 @@ export function record<V = Value>(): Recording<V> {
       if (busyClients.has(client))
         throw new TypeError(`client ${client} already has a pending operation`);
       busyClients.add(client);
-      const processId = getOrCreate(processIds, client, () => allocateProcessId(client));
+      const processId = processIds.getOrInsertComputed(client, () => allocateProcessId(client));
       const invocation = recorder.invoke(processId, op);
       try {
         const response = await f();

@@ -9,7 +9,7 @@ x-sentinel: &sentinel
   depends_on: [redis1, redis2]
 
 x-app: &app
-  image: node:24-slim
+  image: node:26-slim
   volumes: ['..:/app:ro']
   working_dir: /app/jobs
   environment: [DEDUPLICATED, REPLICATED]

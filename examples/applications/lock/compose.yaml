@@ -1,5 +1,5 @@
 x-app: &app
-  image: node:24-slim
+  image: node:26-slim
   command: node /app/lock/app.js
   volumes: ['..:/app:ro']
   environment: [FENCED]

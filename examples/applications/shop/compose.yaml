@@ -1,5 +1,5 @@
 x-api: &api
-  image: node:24-slim
+  image: node:26-slim
   command: node /app/shop/api.js
   volumes: ['..:/app:ro']
   environment: [FIXED]

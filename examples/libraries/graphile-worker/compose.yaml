@@ -1,5 +1,5 @@
 x-worker: &worker
-  image: node:24-slim
+  image: node:26-slim
   volumes: ['..:/app:ro']
   command: node /app/graphile-worker/worker.js
   restart: always

@@ -1,6 +1,6 @@
 /**
- * Imports a user's JavaScript or TypeScript file on any Node version, natively if possible and through jiti otherwise.
- * jiti is needed for TypeScript before Node 22.18, under `node_modules`, with enums, decorators, `paths` or looser imports, and in
+ * Imports a user's JavaScript or TypeScript file, natively if possible and through jiti otherwise.
+ * jiti is needed for TypeScript under `node_modules`, with enums, decorators, `paths` or looser imports, and in
  * projects whose package.json has no type or the "commonjs" type that `npm init` writes. It also supplies
  * the package `hermes` to a file outside any project that has installed it.
  */

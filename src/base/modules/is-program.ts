@@ -2,8 +2,8 @@ import { realpathSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
 /**
- * Returns whether the module with this `import.meta.url` is the entry point. It replaces `import.meta.main`, which
- * needs Node 24.2.
+ * Returns whether the module with this `import.meta.url` is the entry point. `import.meta.main` would be false
+ * if the bundler moved the module into a shared chunk.
  */
 export function isProgram(url: string): boolean {
   try {

@@ -1,5 +1,4 @@
 /** Points out that a register returned a value that was written to another key, which suggests that keys were confused. */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { type Id, type KeyName, NEVER, isDefinite, valueId } from '../calls.ts';
 import { CAS, type Columns, WRITE } from '../columns.ts';
 import { formatValue, observedValue } from '../linearizability/explain-conflict.ts';
@@ -66,7 +65,7 @@ function findWrites(
       const id = written === 0 || values[written] === null ? undefined : valueId(values[written]);
       if (id === undefined || !isWanted(id)) continue;
       const write = { key, event: event[row[i] as number] as number, isCertain: ret[i] !== NEVER };
-      getOrCreate(writes, id, () => []).push(write);
+      writes.getOrInsertComputed(id, () => []).push(write);
     }
   }
   return writes;

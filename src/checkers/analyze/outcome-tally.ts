@@ -1,6 +1,5 @@
 /** Counts the outcomes of a history's operations, because a pass says little if hardly any of them succeeded. */
 import { count, plural } from '../../base/format.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Value } from '../../base/operation.ts';
 import { isResponse } from '../../base/outcomes.ts';
 import type { ColumnarHistory } from '../../history/columnar/columnar-history.ts';
@@ -104,7 +103,7 @@ export class OutcomeTally {
   }
 
   #counts(f: string): OutcomeCounts {
-    return getOrCreate(this.#byName, f, () => ({ invoked: 0, succeeded: 0 }));
+    return this.#byName.getOrInsertComputed(f, () => ({ invoked: 0, succeeded: 0 }));
   }
 
   #add(f: string, n: number, isOk: boolean): void {

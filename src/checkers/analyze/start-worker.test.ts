@@ -29,7 +29,7 @@ const WORKER = `
   profiler.start();
   const kept = [];
   for (let i = 0; i < 200; i++) kept.push(new Array(1 << 17));
-  if (process.versions.v8.startsWith('13.'))
+  if (process.versions.v8.startsWith('14.'))
     for (let i = 0; i < 16; i++) kept.push(new Uint8Array(1 << 23));
   parentPort.postMessage(profiler.stop().statistics.filter((gc) => gc.gcType !== 'Scavenge').length);`;
 

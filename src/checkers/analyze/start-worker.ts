@@ -72,8 +72,8 @@ function setInitialHeap(semiSpaceMb: number, oldSpaceMb: number): void {
  * It also collects the young generation in one thread, because so little survives that waking others costs more.
  */
 function tuneCollector(isTuned: boolean): void {
-  // Other versions of V8 may lack these flags.
-  if (!process.versions.v8.startsWith('13.')) return;
+  // Later versions of V8 may lack these flags.
+  if (!process.versions.v8.startsWith('14.')) return;
   setFlagsFromString(`--${isTuned ? '' : 'no-'}external-memory-accounted-in-global-limit`);
   setFlagsFromString(`--${isTuned ? 'no-' : ''}parallel-scavenge`);
 }

@@ -4,7 +4,6 @@
  * the other. Each clause records the cycle or the clauses that it was derived from, so a failed search can list the
  * cycles that caused the failure.
  */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { IntList, minusOnes } from '../../base/int-list.ts';
 import type { Refutation, Step, WriteOrder } from './level-graph.ts';
 
@@ -172,6 +171,6 @@ export class Choices {
   }
 
   #watch(literal: number, clause: Clause): void {
-    getOrCreate(this.#watchers, literal, () => []).push(clause);
+    this.#watchers.getOrInsertComputed(literal, () => []).push(clause);
   }
 }

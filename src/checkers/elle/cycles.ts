@@ -7,7 +7,6 @@
  * edges only, with process edges added, and with real-time edges added as well.
  */
 import { IntList } from '../../base/int-list.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Txns } from '../../history/columnar/txns.ts';
 import { type Components, type Adjacency, components, buildAdjacency } from './components.ts';
 import { CyclePaths, type CycleEdge } from './cycle-paths.ts';
@@ -198,7 +197,7 @@ class CycleSearch {
   }
 
   #addCandidate(candidates: Map<number, number[]>, group: number, e: number): void {
-    const list = getOrCreate(candidates, group, () => []);
+    const list = candidates.getOrInsertComputed(group, () => []);
     if (list.length < MAX_CANDIDATE_EDGES) list.push(e);
   }
 

@@ -1,5 +1,4 @@
 /** Proves or refutes consistency models for a history in which Elle's rules found no anomaly that they forbid. */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { TxnAnalysis } from './analyze.ts';
 import { type Decision, decideLevel } from './decide-level.ts';
 import { inferAppend } from './infer-append.ts';
@@ -71,7 +70,7 @@ export class ModelDecider {
   }
 
   #decideLevel(level: Level): Decision {
-    return getOrCreate(this.#decisions, this.#keyOf(level), () =>
+    return this.#decisions.getOrInsertComputed(this.#keyOf(level), () =>
       decideLevel(this.#inference(), level, this.#maxSteps),
     );
   }

@@ -3,7 +3,6 @@
  * `seen` column keeps the original value for messages.
  */
 import type { Value } from '../../base/operation.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { FAIL, NIL, READ, type Txns, WRITE } from '../../history/columnar/txns.ts';
 import { isEmptyList } from '../models/append-list.ts';
 import { valueKey } from './txn-index.ts';
@@ -54,7 +53,7 @@ function rewriteRegisterReads(txns: Txns, initials: readonly Value[]): Txns | st
     const id = v[m] as number;
     const at = key[m] as number;
     if (id >= 0) return id === initials[at];
-    return getOrCreate(names, id, () => valueKey(txns.nameOf(id))) === initialTexts[at];
+    return names.getOrInsertComputed(id, () => valueKey(txns.nameOf(id))) === initialTexts[at];
   };
   const wasInitialRead = new Uint8Array(keyNames.length);
   const rewrittenValues = v.map((id, m) => {

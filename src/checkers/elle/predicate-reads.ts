@@ -2,7 +2,6 @@
  * Rewrites predicate reads, `[rp predicate {key value, …}]`, as reads of single keys. In Adya's model, such a read
  * selects a version of every key. It returns the versions that match, so for any other key it saw one that does not.
  */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Value } from '../../base/operation.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { itemsOf } from '../../history/written.ts';
@@ -172,11 +171,11 @@ class Versions {
   ) {
     this.#initials = initials;
     const add = (key: Value, value: Value): void =>
-      void getOrCreate(this.#keysByValue, value, () => new Set()).add(key);
+      void this.#keysByValue.getOrInsertComputed(value, () => new Set()).add(key);
     for (const [call, list] of micros)
       for (const [f, key = null, value = null] of isFailed(call) ? [] : list) {
         if (f !== 'w') continue;
-        getOrCreate(this.#byKey, key, () => new Map()).set(call, value);
+        this.#byKey.getOrInsertComputed(key, () => new Map()).set(call, value);
         add(key, value);
         if (!exists(value)) this.deletedKeys.add(key);
       }
@@ -193,7 +192,7 @@ class Versions {
     const [name, operand = null] = itemsOf(predicate);
     if (name === '=' && typeof operand !== 'object')
       return [...(this.#keysByValue.get(operand) ?? [])];
-    return getOrCreate(this.#keysByPredicate, JSON.stringify(predicate), () => [
+    return this.#keysByPredicate.getOrInsertComputed(JSON.stringify(predicate), () => [
       ...new Set(
         [...this.#keysByValue].flatMap(([value, keys]) => (matches(value) ? [...keys] : [])),
       ),

@@ -4,7 +4,6 @@
  */
 import { firstWhere } from '../../base/first-where.ts';
 import type { Value } from '../../base/operation.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { FAIL, OK, READ, type Txns, UNKNOWN, observedList } from '../../history/columnar/txns.ts';
 
 export type Name = number | string;
@@ -72,7 +71,7 @@ export class TxnIndex {
 
   /** Returns all reads of a list by committed transactions. */
   lists(key: Name): readonly (readonly Value[])[] {
-    return getOrCreate(this.#lists, key, () =>
+    return this.#lists.getOrInsertComputed(key, () =>
       this.touching(key).flatMap((txn) => reads(txn, key).map(elements)),
     );
   }
@@ -81,7 +80,7 @@ export class TxnIndex {
    * Returns the longest lists read from the key. There are several only if lists of equal length contradict each other.
    */
   longest(key: Name): readonly (readonly Value[])[] {
-    return getOrCreate(this.#longest, key, () => {
+    return this.#longest.getOrInsertComputed(key, () => {
       const lists = this.lists(key);
       const length = lists.reduce((most, list) => Math.max(most, list.length), 0);
       const longest = new Map(
@@ -92,7 +91,7 @@ export class TxnIndex {
   }
 
   #txn(t: number): RecordedTxn {
-    return getOrCreate(this.#decodedTxns, t, () => this.#decode(t));
+    return this.#decodedTxns.getOrInsertComputed(t, () => this.#decode(t));
   }
 
   #decode(t: number): RecordedTxn {

@@ -2,7 +2,6 @@
  * Adds the edges that follow from an assumed version order of registers. No edges are added for a key whose version
  * order is cyclic.
  */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { FAIL, NIL, OK, READ } from '../../history/columnar/txns.ts';
 import { RW, WW } from './edges.ts';
 import { type Inference, setVersionOrder } from './inference.ts';
@@ -37,7 +36,7 @@ function readersByVersion({ txns, writers, before }: Inference): Map<number, num
       if (f[m] !== READ || (v[m] as number) === NIL || before[m] !== -1) continue;
       const w = writers.of(key[m] as number, v[m] as number);
       if (w < 0) continue;
-      getOrCreate(readers, w, () => []).push(t);
+      readers.getOrInsertComputed(w, () => []).push(t);
     }
   }
   return readers;

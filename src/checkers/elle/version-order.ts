@@ -9,7 +9,6 @@
  */
 import { firstWhere } from '../../base/first-where.ts';
 import type { Value } from '../../base/operation.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import {
   FAIL,
   NIL,
@@ -144,10 +143,10 @@ export function accessesByKey(
       const k = key[m] as number;
       if ((only >= 0 && k !== only) || v[m] === UNKNOWN) continue;
       const read = f[m] === WRITE || txnAccesses.has(k) ? undefined : versionRead(txns, m);
-      const access = getOrCreate(txnAccesses, k, () => ({ t, read, wrote: undefined }));
+      const access = txnAccesses.getOrInsertComputed(k, () => ({ t, read, wrote: undefined }));
       if (f[m] === WRITE) access.wrote = v[m];
     }
-    for (const [k, access] of txnAccesses) getOrCreate(byKey, k, () => []).push(access);
+    for (const [k, access] of txnAccesses) byKey.getOrInsertComputed(k, () => []).push(access);
   }
   return byKey;
 }
@@ -216,7 +215,11 @@ export function versionSpans(accesses: readonly KeyAccess[], txns: Txns): Map<nu
   const spans = new Map<number, Span>();
   for (const access of accesses)
     for (const version of accessedVersions(access)) {
-      const span = getOrCreate(spans, version, () => ({ version, done: Infinity, last: -1 }));
+      const span = spans.getOrInsertComputed(version, () => ({
+        version,
+        done: Infinity,
+        last: -1,
+      }));
       span.last = Math.max(span.last, txns.invoked[access.t] as number);
       if (txns.type[access.t] === OK)
         span.done = Math.min(span.done, txns.completed[access.t] as number);
@@ -230,7 +233,7 @@ class KeyVersions {
 
   add(from: number, to: number): void {
     if (from === to) return;
-    getOrCreate(this.#next, from, () => new Set<number>()).add(to);
+    this.#next.getOrInsertComputed(from, () => new Set<number>()).add(to);
   }
 
   *edges(): Generator<[number, number]> {

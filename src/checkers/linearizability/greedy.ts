@@ -3,7 +3,6 @@
  * It proves only validity, so it may skip choices and give up, and an exact search then decides. It numbers neither
  * states nor operations, which on an easy history costs more than the search itself.
  */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Op, Outcome } from '../../base/operation.ts';
 import { type Call, NEVER, isDefinite, isIndeterminate, toOp, toOutcome } from '../calls.ts';
 import type { Model } from '../checker.ts';
@@ -212,7 +211,7 @@ class GreedySearch<S> {
     const depth = this.#order.length;
     if (depth > this.#deepestDeadEnd + MEMORY_DEPTH) this.#deadEnds.clear();
     this.#deepestDeadEnd = Math.max(this.#deepestDeadEnd, depth);
-    getOrCreate(this.#deadEnds, this.#hash, () => []).push(this.#model.key(this.#state));
+    this.#deadEnds.getOrInsertComputed(this.#hash, () => []).push(this.#model.key(this.#state));
   }
 
   #isDeadEnd(): boolean {

@@ -1,5 +1,4 @@
 /** Stores the operations on a set in columns, for `set-search.ts`. Operations that impose no constraint are dropped. */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { IntList } from '../../base/int-list.ts';
 import type { Value } from '../../base/operation.ts';
 import { type Call, NEVER, isFailed, isOk } from '../calls.ts';
@@ -98,7 +97,7 @@ export class SetOperations {
     }
     this.start[op + 1] = this.seen.length;
     if (call.ret === NEVER)
-      getOrCreate(this.#indeterminate, 2 * id + Number(isMember), () => []).push(op);
+      this.#indeterminate.getOrInsertComputed(2 * id + Number(isMember), () => []).push(op);
     return true;
   }
 }

@@ -9,7 +9,6 @@
  *   writer would remove possible orders and prove nothing.
  */
 import type { Value } from '../../base/operation.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { minusOnes } from '../../base/int-list.ts';
 import { type Call, asIndeterminate, isDefinite, isIndeterminate, valueId } from '../calls.ts';
 import { ValueIndex } from '../value-index.ts';
@@ -127,7 +126,7 @@ function dropUnobserved(calls: readonly Call[], levels: WeakeningLevel[]): void 
     const written = writtenValue(calls[row] as Call);
     if (written === ANY_VALUE) continue;
     const id = ids.find(written ?? 0);
-    (id === -1 ? unobserved : getOrCreate(writers, id, () => [])).push(row);
+    (id === -1 ? unobserved : writers.getOrInsertComputed(id, () => [])).push(row);
   }
   for (let row = unobserved.pop(); row !== undefined; row = unobserved.pop()) {
     levels[row] = 'out';

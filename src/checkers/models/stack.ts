@@ -1,6 +1,5 @@
 /** The sequential specification of a stack. `pop` returns the top element, or nil if the stack is empty. */
 import type { Value } from '../../base/operation.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Foreseen, Foresight, Model } from '../checker.ts';
 
 /** An immutable, interned stack. Stacks with the same elements are the same object. */
@@ -23,7 +22,11 @@ export function stackModel(initial: Value): Model<Stack> {
   const empty: Stack = { id: 0, top: undefined, below: undefined };
   const known = new Map<string, Stack>();
   const pushed = (below: Stack, top: string): Stack => {
-    return getOrCreate(known, `${below.id} ${top}`, () => ({ id: known.size + 1, top, below }));
+    return known.getOrInsertComputed(`${below.id} ${top}`, () => ({
+      id: known.size + 1,
+      top,
+      below,
+    }));
   };
   const start = Array.isArray(initial) ? (initial as readonly Value[]).map((e) => text(e)) : [];
   return {
@@ -98,7 +101,7 @@ function popIntervals(
 ): ReadonlyMap<string, PopInterval> {
   const counts = new Map<string, Count>();
   const of = (element: string): Count =>
-    getOrCreate(counts, element, () => ({ pushes: 0, pops: 0, from: Infinity, by: -1 }));
+    counts.getOrInsertComputed(element, () => ({ pushes: 0, pops: 0, from: Infinity, by: -1 }));
   for (const element of start) of(element).pushes++;
   let firstIndeterminatePop = Infinity;
   for (const { op, result, call, ret } of history) {

@@ -6,7 +6,6 @@
  * also explains the violations. A violation found here holds for every history that starts with the same events.
  */
 import { plural } from '../../base/format.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { HistoryEvent, HistoryHeader } from '../../history/event.ts';
 import { isTxnKind } from '../../history/columnar/txns.ts';
 import {
@@ -86,7 +85,7 @@ export class OnlineChecker {
   get left(): readonly string[] {
     const byReason = new Map<string, { keys: number; readonly names: string[] }>();
     for (const { what, why } of [...this.#checks.flatMap(({ left }) => left), ...this.#deferred]) {
-      const group = getOrCreate(byReason, why, () => ({ keys: 0, names: [] }));
+      const group = byReason.getOrInsertComputed(why, () => ({ keys: 0, names: [] }));
       if (what === 'key') group.keys++;
       else group.names.push(what);
     }

@@ -4,7 +4,6 @@
  * the times of the events, so the same history is always checked at the same events.
  */
 import type { Value } from '../../base/operation.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { KeyName, RecordedCall } from '../calls.ts';
 import type { ModelName } from '../models/models.ts';
@@ -88,7 +87,10 @@ export class OnlineKeys implements OnlineCheck {
 
   /** Applies a step to a key that is still checked, and collects its result. */
   #update(name: KeyName, step: (key: OnlineKey) => void): void {
-    const key = getOrCreate(this.#keys, name, () => new OnlineKey(this.#modelName, this.#initial));
+    const key = this.#keys.getOrInsertComputed(
+      name,
+      () => new OnlineKey(this.#modelName, this.#initial),
+    );
     if (key.isOver) return;
     this.#busy.add(key);
     step(key);

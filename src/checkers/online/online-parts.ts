@@ -1,5 +1,4 @@
 /** Checks each element of a set separately. The set must not be read in full. */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { type Call, type Id, valueId } from '../calls.ts';
 import type { ObjectChecker, OnlineStatus } from './object-checker.ts';
 
@@ -17,7 +16,7 @@ export class OnlineParts implements ObjectChecker {
   }
 
   called(call: Call): OnlineStatus {
-    return getOrCreate(this.#parts, valueId(call.invoke.value), this.#create).called(call);
+    return this.#parts.getOrInsertComputed(valueId(call.invoke.value), this.#create).called(call);
   }
 
   returned(call: Call): OnlineStatus {

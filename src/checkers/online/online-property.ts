@@ -2,7 +2,6 @@
  * Checks online those properties that a single observation can irrevocably violate, namely duplicate IDs and incorrect
  * bank totals. Other properties are checked at the end.
  */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { HistoryEvent, HistoryHeader } from '../../history/event.ts';
 import { type Call, type Id, valueId } from '../calls.ts';
 import { bank } from '../properties/bank.ts';
@@ -76,7 +75,7 @@ function monitorIds(): PropertyMonitor {
     if (end?.type !== 'ok') return false;
     const id = f === 'add' ? end.result : (end.result ?? end.value);
     if (!Number.isSafeInteger(id)) return 'the IDs are not integers';
-    const keyState = getOrCreate(keys, valueId(key), () => ({
+    const keyState = keys.getOrInsertComputed(valueId(key), () => ({
       largest: 0,
       holes: new Set<number>(),
     }));

@@ -10,7 +10,6 @@
  * differs from an earlier read, or fewer elements than a completed read.
  */
 import type { Value } from '../../base/operation.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { given } from '../../base/given.ts';
 import type { History, HistoryEvent } from '../../history/event.ts';
 import type { TxnKind } from '../../history/columnar/txns.ts';
@@ -100,8 +99,7 @@ export class OnlineTransactions implements OnlineCheck {
   }
 
   #writes(key: Value, value: Value): boolean {
-    const tracker = getOrCreate(
-      this.#written,
+    const tracker = this.#written.getOrInsertComputed(
       valueId(key),
       () => new NoveltyTracker(MAX_REMEMBERED_VALUES),
     );
@@ -168,7 +166,7 @@ function projectWindow(txns: readonly Txn[], kind: TxnKind): HistoryEvent[] {
   for (const { invoke } of txns)
     for (const [f, key, value] of microOps(invoke)) {
       if (f === 'r') continue;
-      getOrCreate(written, valueId(key), () => new Set<Id>()).add(valueId(value));
+      written.getOrInsertComputed(valueId(key), () => new Set<Id>()).add(valueId(value));
     }
   const isWrittenInWindow = (key: Value, value: Value): boolean =>
     written.get(valueId(key))?.has(valueId(value)) === true;

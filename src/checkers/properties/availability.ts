@@ -2,7 +2,6 @@
  * Reports availability and latency metrics without a pass/fail criterion: the success rate, the longest time without a
  * success, and the latency of successful operations. The verdict is unknown only if nothing succeeded.
  */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { type Call, type KeyName } from '../calls.ts';
 import { quantile, sortNumbers } from './quantile.ts';
 import type { Property } from './property.ts';
@@ -24,7 +23,7 @@ export const availability: Property = {
       if (end?.type !== 'ok') return;
       const latency = (end.time - invoke.time) / MS;
       unsorted[succeeded++] = latency;
-      getOrCreate(byType, invoke.f, () => []).push(latency);
+      byType.getOrInsertComputed(invoke.f, () => []).push(latency);
     });
     const latencies = unsorted.subarray(0, succeeded).sort();
     const percent = all.length === 0 ? 0 : Math.floor((succeeded / all.length) * 1e4) / 100;

@@ -4,7 +4,6 @@
  * final, or follow an assignment that seeks to the beginning, as in Jepsen and Maelstrom.
  */
 import { firstWhere } from '../../base/first-where.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Value } from '../../base/operation.ts';
 import { itemsOf } from '../../history/written.ts';
 import { type Call, type Id, isFailed, isIndeterminate, isOk } from '../calls.ts';
@@ -42,7 +41,7 @@ export class FinalPolls {
         current.set(process, start(isAssigned ? itemsOf(value) : [], seeksToBeginning(call)));
       } else if (hasPoll(call)) {
         this.#addPoll(
-          getOrCreate(current, process, () => start([], false)),
+          current.getOrInsertComputed(process, () => start([], false)),
           call,
         );
         // The position of a consumer is unknown after an indeterminate poll.

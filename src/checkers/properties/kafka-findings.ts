@@ -1,5 +1,4 @@
 /** Collects the anomalies of a Kafka history. One bug can cause thousands, so only a few of each type are explained. */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Call } from '../calls.ts';
 import type { Anomaly } from '../verdict.ts';
 import type { LogRecord, LogRecords } from './kafka-records.ts';
@@ -56,7 +55,7 @@ export class LogFindings {
    */
   add(type: LogAnomalyType, numbers: readonly number[], explain: Explanation): void {
     if (this.#isRefutable(type, numbers.at(-1) as number)) return;
-    const found = getOrCreate(this.#byType, type, () => ({ count: 0, explained: [] }));
+    const found = this.#byType.getOrInsertComputed(type, () => ({ count: 0, explained: [] }));
     if (found.count++ >= EXPLAINED_PER_TYPE) return;
     const records = numbers.map((record) => this.#records.at(record));
     const cited = records.map(({ call, key, message, offset }): CitedRecord => ({

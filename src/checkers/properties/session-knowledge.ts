@@ -5,7 +5,6 @@
  * To save memory, the vector clock of a session is freed after its last step, and that of a write after its last
  * reader. The clocks of writes on non-linearizable keys are never freed.
  */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { KeyName } from '../calls.ts';
 import { type SessionRead, type Sessions, type Write, isSessionRead } from './session-history.ts';
 import { type Past, Pasts } from './session-pasts.ts';
@@ -88,7 +87,10 @@ export class Knowledge {
 
   /** Returns the elements of a list that were not in the session's previous read of it. */
   #newElements({ session, key, saw }: SessionRead): readonly Write[] {
-    const lists = getOrCreate(this.#lists, session, () => new Map<KeyName, readonly Write[]>());
+    const lists = this.#lists.getOrInsertComputed(
+      session,
+      () => new Map<KeyName, readonly Write[]>(),
+    );
     const last = lists.get(key) ?? [];
     lists.set(key, saw);
     const grown = last.at(-1) === undefined || saw[last.length - 1] === last.at(-1);

@@ -2,7 +2,6 @@
  * Finds the weakest session guarantee that a read of a list violates. A list reveals the order in which writes were
  * applied.
  */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { SessionRead, Write } from './session-history.ts';
 import type { Knowledge } from './session-knowledge.ts';
 import type { Guarantee, SessionViolation } from './session-violation.ts';
@@ -42,7 +41,7 @@ export class ListChecker {
   }
 
   recordAcknowledgment(write: Write): void {
-    getOrCreate(this.#appendsBySession, write.session, () => []).push(write);
+    this.#appendsBySession.getOrInsertComputed(write.session, () => []).push(write);
   }
 
   checkRead(read: SessionRead): SessionViolation | undefined {

@@ -2,7 +2,6 @@
  * Builds self-check copies of a history in which one read returns nothing although its session must know of a write to
  * the key. Each copy ends at that read, so checking it is cheap regardless of the history's length.
  */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { type KeyName, isOk } from '../calls.ts';
 import { type Calls, withResult } from './property.ts';
 import { truncateAt } from './self-check.ts';
@@ -89,9 +88,7 @@ function firstEligibleReads(
 type Known = Map<number, Map<KeyName, number>>;
 
 function addKnown(known: Known, session: number, key: KeyName, seq = 0): void {
-  getOrCreate(
-    getOrCreate(known, session, () => new Map<KeyName, number>()),
-    key,
-    () => seq,
-  );
+  known
+    .getOrInsertComputed(session, () => new Map<KeyName, number>())
+    .getOrInsertComputed(key, () => seq);
 }

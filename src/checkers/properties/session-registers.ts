@@ -1,5 +1,4 @@
 /** Finds the weakest session guarantee that a read of a register violates. */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { NONE, ValueIndex, isSameValue } from '../value-index.ts';
 import { type SessionRead, type Write, seenBy } from './session-history.ts';
 import type { Knowledge } from './session-knowledge.ts';
@@ -33,7 +32,7 @@ export class RegisterChecker {
 
   recordAcknowledgment(write: Write): void {
     this.#acknowledged.push(write);
-    getOrCreate(this.#writesBySession, write.session, () => []).push(write);
+    this.#writesBySession.getOrInsertComputed(write.session, () => []).push(write);
   }
 
   checkRead(read: SessionRead): SessionViolation | undefined {

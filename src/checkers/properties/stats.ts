@@ -3,7 +3,6 @@
  * tested, so the verdict is unknown even if all other types succeeded.
  */
 import { isFailed, isOk } from '../calls.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { type Property, countKeys } from './property.ts';
 
 /** The operations of Jepsen's Kafka workload that need not succeed. A crash is always indeterminate. */
@@ -17,7 +16,7 @@ export const stats: Property = {
   check({ all }) {
     const kinds = new Map<string, { ok: number; fail: number; info: number }>();
     all.forEach((call) => {
-      const kind = getOrCreate(kinds, call.invoke.f, () => ({ ok: 0, fail: 0, info: 0 }));
+      const kind = kinds.getOrInsertComputed(call.invoke.f, () => ({ ok: 0, fail: 0, info: 0 }));
       kind[isOk(call) ? 'ok' : isFailed(call) ? 'fail' : 'info']++;
     });
     const metrics = Object.fromEntries(

@@ -6,7 +6,6 @@
  * Watchers must agree: each one's values are a prefix of the longest log, and equal revisions mean equal logs. That log
  * must in turn match the writes (`watch-log-writes.ts`).
  */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { given } from '../../base/given.ts';
 import type { Value } from '../../base/operation.ts';
 import { itemsOf } from '../../history/written.ts';
@@ -152,7 +151,7 @@ function fieldOf(map: Value | undefined, name: string): Value | undefined {
 function recordWatch(watchers: Map<Id, Watcher>, call: Call): void {
   const result = parseResult(call);
   if (result === undefined) return;
-  const watcher = getOrCreate(watchers, call.invoke.process, (): Watcher => ({
+  const watcher = watchers.getOrInsertComputed(call.invoke.process, (): Watcher => ({
     deliveries: [],
     length: 0,
     last: call,
@@ -239,7 +238,7 @@ const logsByProcess = oncePerHistory(() => new Map<Id, Id[]>());
 
 /** Returns all values that the process of a watch received. */
 function receivedBy(calls: Calls, { invoke: { process } }: Call): Id[] {
-  return getOrCreate(logsByProcess(calls), process, () => {
+  return logsByProcess(calls).getOrInsertComputed(process, () => {
     const received: Id[] = [];
     forEachCall(calls.all, (call) => {
       if (call.invoke.process !== process) return;

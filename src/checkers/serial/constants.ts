@@ -3,7 +3,6 @@
  * Every mask is a guess, so a schedule must have these values too. If the runs agreed by chance, those of the confirmation refute it.
  */
 import { plural } from '../../base/format.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { truncate } from '../../base/truncate.ts';
 import type { Mismatch } from './diff-states.ts';
 import type { MaskedValue, Normalizer } from './normalizer.ts';
@@ -37,7 +36,7 @@ export class Constants {
       const lists = runs.map((run) => normalizer.listMasked(run));
       for (const { path, offsetMs } of subtract(lists[0] ?? [], intersect(lists)))
         if (offsetMs === undefined) this.#varyingPaths.add(path);
-        else getOrCreate(this.#clockOffsetsMs, path, () => []).push(offsetMs);
+        else this.#clockOffsetsMs.getOrInsertComputed(path, () => []).push(offsetMs);
     }
   }
 
@@ -50,7 +49,7 @@ export class Constants {
 
   /** A value that varies in other sequences is required only beside one that varies in this one, as in a tuple. */
   listRequired(runs: readonly Execution[]): Constant[] {
-    return getOrCreate(this.#required, runs, () => {
+    return this.#required.getOrInsertComputed(runs, () => {
       const shared = this.listShared(runs, MAX_AGE_DIFFERENCE_MS);
       const varying = subtract(this.#normalizer.listMasked(runs[0] as Execution), shared);
       const mixed = new Set(varying.map(({ path }) => path));

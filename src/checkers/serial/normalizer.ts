@@ -1,16 +1,7 @@
 /** Removes from a state whatever depends on its key, on the time or on chance, so that the states of two keys can be compared. */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Json } from '../../base/operation.ts';
 import { type GeneratedValue, listGenerated, maskGenerated } from './generated-values.ts';
-import {
-  compilePath,
-  escapeRegExp,
-  extendPath,
-  listMembers,
-  listParts,
-  ROOT,
-  withoutLetters,
-} from './paths.ts';
+import { compilePath, extendPath, listMembers, listParts, ROOT, withoutLetters } from './paths.ts';
 import type { Execution } from './serial-events.ts';
 
 const OWN_KEY = 'KEY';
@@ -81,8 +72,8 @@ export class Normalizer {
     execution: Execution,
     positions: readonly number[] = [...execution.calls.keys()],
   ): Removed & { readonly state: Json } {
-    const states = getOrCreate(this.#cache, execution, () => new Map());
-    return getOrCreate(states, positions.join(), () => {
+    const states = this.#cache.getOrInsertComputed(execution, () => new Map());
+    return states.getOrInsertComputed(positions.join(), () => {
       const removed: Removed = { values: [], ambiguousPaths: [] };
       return { ...removed, state: this.#convert(execution, removed, positions) };
     });
@@ -98,7 +89,7 @@ export class Normalizer {
   #learnNoise(a: Execution, b: Execution): void {
     for (const values of this.#align(a, b, (part) => (isMaskable(part) ? [String(part)] : []))) {
       const { path, left, right } = values;
-      const words = getOrCreate(this.#words, path, () => new Set<string>());
+      const words = this.#words.getOrInsertComputed(path, () => new Set<string>());
       const { size } = words;
       // Two observations of one key also share its generated names.
       for (const value of a.key === b.key ? [] : left)
@@ -112,7 +103,7 @@ export class Normalizer {
     const collect = (execution: Execution): Map<string, string[]> => {
       const values = new Map<string, string[]>();
       for (const [path, part] of listParts(this.#convert(execution)))
-        getOrCreate(values, path, () => []).push(...select(part));
+        values.getOrInsertComputed(path, () => []).push(...select(part));
       return values;
     };
     const others = collect(b);
@@ -237,9 +228,9 @@ function createRenamer(
   for (const [i, { id }] of calls.entries())
     names.set(String(id), `<${toLetter(positions[i] as number)}>`);
   const longestFirst = [...names.keys()].toSorted((a, b) => b.length - a.length);
-  const ids = new RegExp(`(?:${longestFirst.map(escapeRegExp).join('|') || '[]'})(?!\\d)`, 'g');
+  const ids = new RegExp(`(?:${longestFirst.map(RegExp.escape).join('|') || '[]'})(?!\\d)`, 'g');
   // An application may derive a slug or an identifier from the key.
-  const prefix = escapeRegExp(name.replace(/\d+$/, '')).replaceAll('-', '[-_]');
+  const prefix = name.replace(/\d+$/, '').split('-').map(RegExp.escape).join('[-_]');
   const keys = new RegExp(`${prefix}(p?\\d+)`, 'gi');
   return (text) =>
     text

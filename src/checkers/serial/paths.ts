@@ -32,10 +32,6 @@ export function isIgnorable(path: string): boolean {
 
 /** An object with generated member names becomes a list of entries, so `.*` also matches `[].value`. */
 export function compilePath(pattern: string): RegExp {
-  const parts = pattern.split('.*').map((part) => part.split('*').map(escapeRegExp).join('[^.]*'));
+  const parts = pattern.split('.*').map((part) => part.split('*').map(RegExp.escape).join('[^.]*'));
   return new RegExp(`^${parts.join(String.raw`(?:\.[^.]*|\[\]\.value)`)}$`);
-}
-
-export function escapeRegExp(text: string): string {
-  return text.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&');
 }

@@ -2,7 +2,6 @@
  * Compares the masked numbers on which equal serial runs nearly agree, such as the remaining lifetime of a key. A mask then hides
  * only the variation that those runs have shown.
  */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { truncate } from '../../base/truncate.ts';
 import type { Mismatch } from './diff-states.ts';
 import type { MaskedValue, Normalizer } from './normalizer.ts';
@@ -38,7 +37,7 @@ export class Ranges {
   /** Returns the masked values of an execution that are incompatible with all those of the runs. */
   diff(execution: Execution, runs: readonly Execution[]): Mismatch[] {
     return this.#normalizer.listMasked(execution).flatMap(({ path, text }) => {
-      if (!getOrCreate(this.#isNarrow, path, () => this.#agreeAt(path))) return [];
+      if (!this.#isNarrow.getOrInsertComputed(path, () => this.#agreeAt(path))) return [];
       const serial = runs.flatMap((run) => listNumbers(this.#normalizer, run, path));
       const isOutlier = serial.every((each) => this.#criterion(toNumber(text), each, path));
       if (serial.length === 0 || !isOutlier) return [];
@@ -64,9 +63,11 @@ export function createGapCriterion(normalizer: Normalizer, all: readonly Executi
   const byPath = new Map<string, number[]>();
   return (value, serial, path) => {
     if (isWithin(OUTLIER_RATIO, value, serial)) return false;
-    const between = getOrCreate(byPath, path, () =>
-      all.flatMap((execution) => listNumbers(normalizer, execution, path)),
-    ).filter((each) => (each - value) * (each - serial) < 0);
+    const between = byPath
+      .getOrInsertComputed(path, () =>
+        all.flatMap((execution) => listNumbers(normalizer, execution, path)),
+      )
+      .filter((each) => (each - value) * (each - serial) < 0);
     const chain = [value, serial, ...between].toSorted((a, b) => a - b);
     return chain.slice(1).some((each, i) => !isWithin(OUTLIER_RATIO, each, chain[i] as number));
   };

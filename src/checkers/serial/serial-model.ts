@@ -1,5 +1,4 @@
 /** The sequential specification of an application, as far as its serial runs show it. */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { PlannedCall } from '../steps/step-events.ts';
 import { Constants, isNear, MAX_AGE_DIFFERENCE_MS } from './constants.ts';
 import { diffStates } from './diff-states.ts';
@@ -59,7 +58,7 @@ export class SerialModel {
   add(run: Execution): void {
     if (run.state === undefined) return;
     this.#constants = this.#ranges = this.#rejections = undefined;
-    const runs = getOrCreate(this.#runs, nameSequence(run.calls), () => []);
+    const runs = this.#runs.getOrInsertComputed(nameSequence(run.calls), () => []);
     const earlier = runs.find((each) => haveSameOutcomes(each, run));
     if (earlier !== undefined) this.normalizer.learn(earlier, run);
     runs.push(run);

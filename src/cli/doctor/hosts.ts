@@ -13,7 +13,7 @@ async function examineHost(name: string): Promise<Finding> {
     const reply = await queryHost(name, true);
     if ('host' in reply) return describeHost(reply);
     const node = reply.node
-      ? 'Node 22.13 or later is missing and will be copied from this machine'
+      ? 'Node 26 or later is missing and will be copied from this machine'
       : 'Node is installed';
     const text = `${reply.system} on ${reply.machine}, ${node}; the first run will install hermes`;
     return passed('hosts', name, text);

@@ -3,8 +3,6 @@ import { readFileSync } from 'node:fs';
 import { arch, availableParallelism, platform, release, totalmem } from 'node:os';
 import { failed, passed, type Finding } from './finding.ts';
 
-/** The oldest Node version that hermes supports. */
-const MIN_NODE_VERSION = '22.13';
 /** A replica uses about a dozen file descriptors and a client uses one, so a large run needs several hundred. */
 const MIN_OPEN_FILES = 1024;
 const GB = 2 ** 30;
@@ -25,15 +23,9 @@ function checkSystem(): Finding {
   return passed('machine', 'system', description + wslNote, true);
 }
 
+/** The launcher has already rejected a version that is too old. */
 function checkNode(): Finding {
-  const description = `${process.version} at ${process.execPath}`;
-  if (isRecent(process.versions.node)) return passed('machine', 'node', description, true);
-  const fix = `Install Node ${MIN_NODE_VERSION} or later. Where possible, npm ci installs it alongside hermes.`;
-  return failed('machine', 'node', description, fix, true);
-}
-
-function isRecent(version: string): boolean {
-  return version.localeCompare(MIN_NODE_VERSION, 'en', { numeric: true }) >= 0;
+  return passed('machine', 'node', `${process.version} at ${process.execPath}`, true);
 }
 
 function checkCores(): Finding {

@@ -8,7 +8,6 @@
  */
 import { BlockList, isIPv4 } from 'node:net';
 import { fromKeys } from '../../base/from-keys.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { EMPTY_PROXY_ENV } from '../docker/client-config.ts';
 import {
   type Attachment,
@@ -230,7 +229,7 @@ function planImages(
     if (build === undefined) continue;
     const key = JSON.stringify(build);
     const isFirst = !tagsByBuild.has(key);
-    const tag = getOrCreate(tagsByBuild, key, () => `${name}-image-${tagsByBuild.size + 1}`);
+    const tag = tagsByBuild.getOrInsertComputed(key, () => `${name}-image-${tagsByBuild.size + 1}`);
     const ownBuild = isFirst ? { ...omit(build, ['tags', 'cache_to']), labels } : undefined;
     images.set(service, { image: tag, build: ownBuild, pull_policy: 'never' } as Service);
     if (image !== undefined) tagsByImage.set(image, tag);

@@ -7,7 +7,6 @@ import type { ChildProcess } from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { aborted } from '../../base/aborted.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { NodeName } from '../../base/operation.ts';
 import type { DiskRequest, DiskResult } from '../../nemesis/disk-requests.ts';
 import type { Counters } from '../../nemesis/fault-site.ts';
@@ -124,7 +123,7 @@ export abstract class EngineDriver<Options extends EngineOptions, C extends Cont
     const sandbox = this.sandbox(node);
     const spawn = (args: readonly string[]): ChildProcess => this.own(this.engine.spawn(args));
     const create = (): SandboxChannel => new SandboxChannel(sandbox, user, spawn);
-    return getOrCreate(this.#channels, `${sandbox} ${user}`, create);
+    return this.#channels.getOrInsertComputed(`${sandbox} ${user}`, create);
   }
 
   /** Runs work that creates resources. The removal waits for it, and rejects later work, whose resources would leak. */

@@ -1,5 +1,4 @@
 /** Finds and removes a cluster's resources on an engine. Resources are always selected by label, never by name. */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Engine } from './engine.ts';
 import { LABEL } from './labels.ts';
 
@@ -97,7 +96,13 @@ export async function findClusters(engine: Engine): Promise<EngineCluster[]> {
   for (const [kind, output] of Object.entries({ container, network, volume }))
     for (const line of output.split('\n').filter((each) => each !== '')) {
       const [object = '', id = '', name = '', dir = '', host = ''] = line.split('\t');
-      const cluster = getOrCreate(clustersById, id, () => ({ id, name, dir, host, objects: [] }));
+      const cluster = clustersById.getOrInsertComputed(id, () => ({
+        id,
+        name,
+        dir,
+        host,
+        objects: [],
+      }));
       cluster.objects.push(`${kind} ${object}`);
     }
   return [...clustersById.values()];

@@ -5,7 +5,6 @@
 import { appendFileSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { basename, join } from 'node:path';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { nodeId } from '../../base/node-name.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { LogWriter } from '../../history/log-writer.ts';
@@ -176,7 +175,7 @@ class HostsDriver implements Driver {
       if (event.type === 'state' && event.state === 'down') logs.get(event.node)?.flush();
       if (event.type !== 'log') return this.#emit(event);
       const create = (): LogWriter => new LogWriter(join(logDir, `${event.node}.log`));
-      getOrCreate(logs, event.node, create).write(event.text);
+      logs.getOrInsertComputed(event.node, create).write(event.text);
     };
     const open = (host: RemoteHost): Promise<HostConnection> =>
       HostConnection.open(host, {

@@ -40,7 +40,7 @@ export interface MissingSoftware {
   /** The operating system, as reported by `uname`. */
   readonly system: string;
   readonly machine: string;
-  /** Whether Node 22.13 or later is missing. */
+  /** Whether Node 26 or later is missing. */
   readonly node: boolean;
   readonly program: boolean;
 }
@@ -65,7 +65,7 @@ export async function prepareHost(
       await send(name, `program-${files.hash}`, files.entries());
     }
     if (response.node) {
-      onStep(`${name}: Node 22.13 or later is missing; copying it from this machine (once)`);
+      onStep(`${name}: Node 26 or later is missing; copying it from this machine (once)`);
       await send(name, `node-${process.versions.node}`, [localNodeEntry()]);
     }
   }
@@ -114,8 +114,8 @@ function assertNodeCanBeCopied(
     ? 'the Node binary from this machine does not run there'
     : `its platform (${system} on ${machine}) differs from this machine's`;
   throw new UserError(
-    `${name} has no Node 22.13 or later, and ${reason}.`,
-    `Install Node on ${name} (https://nodejs.org) so that "ssh ${name} node --version" works.`,
+    `${name} has no Node 26 or later, and ${reason}.`,
+    `Install Node on ${name} (https://nodejs.org) so that "ssh ${name} node --version" works. On Linux, Node needs libatomic.so.1.`,
   );
 }
 

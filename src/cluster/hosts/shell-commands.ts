@@ -9,9 +9,8 @@ import type { RemoteHost } from './remote-host.ts';
 /** The directory of the host entry points, relative to the installation root. */
 const INSIDE = '/opt/hermes/src/cluster/hosts/inside';
 const CACHE = 'c="${XDG_CACHE_HOME:-$HOME/.cache}/hermes"';
-/** A script that succeeds on Node 22.13 or later. */
-const NODE_VERSION_CHECK =
-  'const [a, b] = process.versions.node.split("."); process.exit(a > 22 || (a == 22 && b >= 13) ? 0 : 1)';
+/** A script that succeeds on Node 26 or later. */
+const NODE_VERSION_CHECK = 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)';
 /** The places to look for Node besides PATH, since a non-interactive shell may have a shorter PATH. */
 const NODE_CANDIDATES =
   'node "$c"/node-*/node "$HOME"/.nvm/versions/node/*/bin/node /usr/local/bin/node /opt/homebrew/bin/node';

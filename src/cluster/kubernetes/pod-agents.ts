@@ -1,5 +1,4 @@
 /** The agents in one pod. Each is started when it is first needed, and again after it has exited. */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Agent } from './agent.ts';
 import { confine, IDLE_AGENT, NETWORK_AGENT } from './agent-specs.ts';
 import type { Namespace } from './namespace.ts';
@@ -22,7 +21,7 @@ export function createAgents(
 ): PodAgents {
   const running = new Map<string, Promise<Agent>>();
   const share = (key: string, start: () => Promise<Agent>, onExit?: () => void): Promise<Agent> =>
-    getOrCreate(running, key, () => {
+    running.getOrInsertComputed(key, () => {
       const agent = start();
       const ended = agent.then(({ stream }) => stream.ended).finally(() => running.delete(key));
       ended.then(onExit, () => {});

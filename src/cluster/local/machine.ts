@@ -5,7 +5,6 @@
 import { mkdirSync } from 'node:fs';
 import { lstat, readdir, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { Command, Driver, Emit, MemberSpec, Placement, Signal } from '../driver.ts';
@@ -135,7 +134,10 @@ export class Machine implements Driver {
       this.#report(node);
       this.emit({ type: 'exit', ...exit });
     };
-    return getOrCreate(this.processes, node, () => new NodeProcess(node, log, onExit, namespace));
+    return this.processes.getOrInsertComputed(
+      node,
+      () => new NodeProcess(node, log, onExit, namespace),
+    );
   }
 
   /** Returns the prefix of a member's command line. It execs the program, so the pid is preserved. */

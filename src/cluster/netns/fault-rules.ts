@@ -3,7 +3,6 @@
  * serialized.
  */
 import type { NodeName } from '../../base/operation.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Link } from '../../nemesis/fault.ts';
 import {
   formatInstall,
@@ -86,7 +85,7 @@ export class FaultRules {
     // The rollback includes the nodes that failed, because a killed command may already have taken effect.
     await this.undo(id).catch(() => {});
     for (const node of rules.keys()) {
-      getOrCreate(this.#abandoned, node, () => new Set<number>()).add(id);
+      this.#abandoned.getOrInsertComputed(node, () => new Set<number>()).add(id);
       this.#rollbacks.schedule(node);
     }
     this.#applied.delete(id);
@@ -122,7 +121,7 @@ export class FaultRules {
     work: () => Promise<unknown>,
   ): Promise<void> {
     return this.#mutex.run(node, async () => {
-      getOrCreate(this.#abandoned, node, () => new Set<number>()).add(TEMPORARY_ID);
+      this.#abandoned.getOrInsertComputed(node, () => new Set<number>()).add(TEMPORARY_ID);
       try {
         await this.#restore(node, formatInstall(TEMPORARY_ID, build(TEMPORARY_ID)));
         await work();

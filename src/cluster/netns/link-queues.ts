@@ -7,7 +7,6 @@
  * each rate-limited destination gets its own class.
  */
 import type { NodeName } from '../../base/operation.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { waitUntil } from '../../base/timers.ts';
 import type { Link } from '../../nemesis/fault.ts';
 import type { Counters } from '../../nemesis/fault-site.ts';
@@ -194,7 +193,7 @@ export class LinkQueues {
       const current = usedClasses.find(({ filters }) => filters.has(destination));
       if (current?.key === target?.key) continue;
       if (target !== undefined) {
-        const { minor, filters } = getOrCreate(classesByKey, target.key, () =>
+        const { minor, filters } = classesByKey.getOrInsertComputed(target.key, () =>
           this.#newClass(tree, target, lines),
         );
         const priority = tree.priority--;

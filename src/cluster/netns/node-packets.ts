@@ -5,7 +5,6 @@
  * Links are directed: a packet belongs to `a → b` if node `a` sends it, or the proxy sends it on behalf of `a`.
  */
 import type { NodeName } from '../../base/operation.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Link } from '../../nemesis/fault.ts';
 import type { PacketEffect } from '../../nemesis/link-effects.ts';
 import type { Counters } from '../../nemesis/fault-site.ts';
@@ -101,7 +100,7 @@ export class NodePackets {
   }
 
   async #probeOnce(feature: string, attempt: () => Promise<true | string>): Promise<true | string> {
-    const result = await getOrCreate(this.#probes, feature, attempt);
+    const result = await this.#probes.getOrInsertComputed(feature, attempt);
     if (isTransient(result)) this.#probes.delete(feature);
     return result;
   }

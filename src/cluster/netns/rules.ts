@@ -5,7 +5,6 @@
  * removes them. No other rule or chain is ever modified or flushed.
  */
 import type { NodeName } from '../../base/operation.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Link } from '../../nemesis/fault.ts';
 import type { PacketEffect } from '../../nemesis/link-effects.ts';
 
@@ -45,7 +44,7 @@ export function buildRules(
 ): Map<NodeName, string[]> {
   const rules = new Map<NodeName, string[]>();
   const add = (node: NodeName, hook: Hook, match: string, verdict = 'DROP'): void => {
-    const lines = getOrCreate(rules, node, (): string[] => []);
+    const lines = rules.getOrInsertComputed(node, (): string[] => []);
     for (const condition of conditions(effect))
       lines.push(`-A ${chain(id, hook)} ${match}${condition} -j ${verdict}`);
   };

@@ -8,7 +8,6 @@
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import type { NodeName } from '../../base/operation.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Fault, Link } from '../../nemesis/fault.ts';
 import type { FrameFormat } from '../wire/frames.ts';
 import { Direction } from './direction.ts';
@@ -118,7 +117,7 @@ export class LinkProxy {
   }
 
   #effectsOn(from: NodeName, to: NodeName): ActiveEffect[] {
-    return getOrCreate(this.#effects, linkName(from, to), (): ActiveEffect[] => []);
+    return this.#effects.getOrInsertComputed(linkName(from, to), (): ActiveEffect[] => []);
   }
 
   #refresh(): void {

@@ -110,7 +110,7 @@ function withoutNumber(node: NodeName): string {
 /** Returns the nodes that a pattern selects. It is a name, a name without its trailing number, or a name with `*` wildcards. */
 export function matchNodes(flag: string, pattern: string, nodes: readonly NodeName[]): NodeName[] {
   if (nodes.includes(pattern)) return [pattern];
-  const source = pattern.replaceAll(/[^\w*]/g, '\\$&').replaceAll(/\*+/g, '.*');
+  const source = pattern.split(/\*+/).map(RegExp.escape).join('.*');
   const wildcard = new RegExp(`^${source}$`);
   const matches = nodes.filter((node) => wildcard.test(node) || withoutNumber(node) === pattern);
   if (matches.length > 0) return matches;

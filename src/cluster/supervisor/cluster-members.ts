@@ -1,7 +1,6 @@
 /** Changes the membership of a real cluster through its target, and restarts the nodes that exit because of a change. */
 import { raceAbort } from '../../base/aborted.ts';
 import { describeError } from '../../base/client-error.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { nodeId } from '../../base/node-name.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import { redactLog } from '../../base/secrets.ts';
@@ -195,7 +194,7 @@ export class ClusterMembers implements Members {
   }
 
   #markAbsent(node: NodeName): Absence {
-    return getOrCreate(this.#absences, node, () => ({
+    return this.#absences.getOrInsertComputed(node, () => ({
       requests: [],
       cancel: new AbortController(),
       isOut: false,

@@ -1,7 +1,6 @@
 /** Provides the snapshot of a plan's cluster, from the cache or by booting a guest. */
 import { mkdir, rename, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { withImageLock } from '../../cluster/docker/image/image-lock.ts';
 import { runTool } from '../../cluster/netns/tool.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
@@ -30,7 +29,9 @@ export async function planSnapshot(
   setup: RunToRecord['setup'],
 ): Promise<SnapshotRecipe> {
   const [contents, message] = await describeCluster(plan, setup);
-  const described = getOrCreate(images, JSON.stringify(contents), () => describeImage(contents));
+  const described = images.getOrInsertComputed(JSON.stringify(contents), () =>
+    describeImage(contents),
+  );
   const [{ path: _, ...qemu }, image] = await Promise.all([findQemu(), described]);
   const { memoryMb } = plan.exact as NonNullable<Plan['exact']>;
   const inputs = { qemu, image: image.sha256, cluster: cache.hashJson(message), memoryMb };

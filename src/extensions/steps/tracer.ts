@@ -1,5 +1,4 @@
 /** Receives the steps of all relayed connections, and files each under the schedule or the keys that it belongs to. */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { hideOpaqueValues } from '../../base/opaque-values.ts';
 import { redact } from '../../base/secrets.ts';
 import type { StepText, TraceLine } from '../../checkers/steps/step-events.ts';
@@ -97,7 +96,7 @@ export class Tracer implements LinkListener {
 
   /** Returns the latest steps of an instance, whichever key they concern. */
   listRecent(service: string): SentStep[] {
-    return getOrCreate(this.#recent, service, () => []);
+    return this.#recent.getOrInsertComputed(service, () => []);
   }
 
   createLine(step: Step): TraceLine {
@@ -112,7 +111,7 @@ export class Tracer implements LinkListener {
   getTrace(key: number): TraceLine[] {
     const [oldest] = this.#traces.keys();
     if (this.#traces.size > MAX_KEYS && oldest !== undefined) this.#traces.delete(oldest);
-    return getOrCreate(this.#traces, key, () => []);
+    return this.#traces.getOrInsertComputed(key, () => []);
   }
 
   /** Returns the same object for a step each time, which gets the reply when that arrives. */

@@ -2,7 +2,6 @@
 import { closeSync, openSync, readdirSync, readSync, renameSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { StringDecoder } from 'node:string_decoder';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { type Message, parseMessage, parseObject } from './messages.ts';
 
 interface Position {
@@ -55,7 +54,7 @@ export class OutputReader {
   }
 
   *#readMessages(name: string, isFinal: boolean): Generator<string[]> {
-    const position = getOrCreate(this.#positions, name, () => ({
+    const position = this.#positions.getOrInsertComputed(name, () => ({
       offset: 0,
       partial: '',
       pending: '',

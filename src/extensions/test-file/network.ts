@@ -2,7 +2,6 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { WorkloadError } from '../../base/client-error.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { redactAddresses } from '../../base/secrets.ts';
 import { LOOPBACK } from '../../cluster/ports.ts';
@@ -106,7 +105,7 @@ export class Network {
   }
 
   async #forward(to: HostPort): Promise<HostPort> {
-    const server = await getOrCreate(this.#forwarders, format(to), () => this.#listen(to));
+    const server = await this.#forwarders.getOrInsertComputed(format(to), () => this.#listen(to));
     return { host: LOOPBACK, port: (server.address() as AddressInfo).port };
   }
 

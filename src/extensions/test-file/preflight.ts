@@ -4,7 +4,6 @@
  */
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { raceAbort } from '../../base/aborted.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { locateAssertion } from '../../base/modules/user-exception.ts';
 import type { Op, Value } from '../../base/operation.ts';
 import { random } from '../../base/random.ts';
@@ -102,7 +101,7 @@ export class Preflight {
     for (let attempt = 0; attempt < SOLO_ATTEMPTS; attempt++) {
       const input = await this.#act(action, -++this.#keys, this.#options.watcher);
       if (input !== undefined)
-        return void getOrCreate(this.freshInputs, action, () => []).push(input);
+        return void this.freshInputs.getOrInsertComputed(action, () => []).push(input);
       if (this.#hasFailedWith(isTimeoutError)) return;
     }
   }

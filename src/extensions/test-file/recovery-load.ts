@@ -1,5 +1,4 @@
 /** Decides from the calls of the load which instances serve, for a test that allows no calls outside its history. */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { isUnavailability } from './call-errors.ts';
 
@@ -29,7 +28,7 @@ export class RecoveryLoad {
     if (event === invocation) return;
     this.#remaining -= 1;
     const { f, node, time } = invocation;
-    const instance = getOrCreate(this.#instances, node, () => ({
+    const instance = this.#instances.getOrInsertComputed(node, () => ({
       servedNs: -Infinity,
       failedNs: new Map(),
     }));

@@ -5,7 +5,6 @@
  * An action must succeed on as many instances as before, but not on the same ones, because a failover turns the active
  * instance into a standby. Each instance gets one attempt at a time, so that the attempts cannot overload it.
  */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { NodeName, Op, Value } from '../../base/operation.ts';
 import { random } from '../../base/random.ts';
 import { abortAfter, waitUntil } from '../../base/timers.ts';
@@ -94,11 +93,11 @@ export class RecoveryProbe {
     const key = invocation.key as number;
     if (!isBeforeFaults && event === invocation) this.#freshKeys.set(key, null);
     // A concurrent call of another action may have created what this one needs.
-    const isFresh = getOrCreate(this.#freshKeys, key, () => f) === f;
-    if (isFresh && event.type === 'ok') getOrCreate(this.#inputs, f, () => []).push(value);
+    const isFresh = this.#freshKeys.getOrInsertComputed(key, () => f) === f;
+    if (isFresh && event.type === 'ok') this.#inputs.getOrInsertComputed(f, () => []).push(value);
     if (!isFresh || event !== invocation) this.#freshKeys.set(key, null);
     if (isBeforeFaults && event.type === 'ok' && this.#options.areInstances && !this.#isCounted)
-      getOrCreate(this.#serving, f, () => new Set()).add(node);
+      this.#serving.getOrInsertComputed(f, () => new Set()).add(node);
   }
 
   /** The actions take turns, and each has the whole time from its first attempt. */

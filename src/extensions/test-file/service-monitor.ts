@@ -4,7 +4,6 @@
  * Many services exit by design when they lose a dependency, and are then restarted. A file watcher outlives its server, so a port
  * that stays closed counts as an exit.
  */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { waitUntil } from '../../base/timers.ts';
 import type { Exit, ExitEvent } from '../../cluster/exits/assess-exit.ts';
@@ -219,7 +218,7 @@ export class ServiceMonitor implements Injector {
   async #checkPorts(): Promise<void> {
     if (!this.#options.isOwner) return;
     const checks = Array.from(this.#options.ports, ([service, isClosed]) =>
-      getOrCreate(this.#checks, service, () =>
+      this.#checks.getOrInsertComputed(service, () =>
         this.#checkPort(service, isClosed).finally(() => this.#checks.delete(service)),
       ),
     );

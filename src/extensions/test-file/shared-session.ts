@@ -3,7 +3,6 @@
  * ASP.NET do, it hides their races. An application can give that cookie any name. It is pure.
  */
 import { joinList } from '../../base/format.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Obligation } from '../../runner/obligations/obligation.ts';
 
 /** The tables that the held call of a race has changed, and those of them that another call of its action used meanwhile. */
@@ -25,7 +24,7 @@ export class SharedSession {
   take(key: number, header: string): void {
     if (this.#shared?.length === 0) return;
     const cookies = header.split('; ').filter(Boolean);
-    const first = getOrCreate(this.#first, key, () => cookies);
+    const first = this.#first.getOrInsertComputed(key, () => cookies);
     const names = cookies.filter((each) => first.includes(each)).map(getName);
     this.#shared = (this.#shared ?? names).filter((name) => names.includes(name));
   }

@@ -2,7 +2,6 @@
  * Observes each key once it is retired and no call on it is in flight, a few more times at doubling intervals, and repeatedly after
  * the last fault. The assertions are evaluated on every observation, and their results go into the history.
  */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { given } from '../../base/given.ts';
 import type { Json, Outcome } from '../../base/operation.ts';
 import type { RecordedObservation, Settlement } from '../../checkers/assertions/observations.ts';
@@ -78,7 +77,7 @@ export class TestObserver {
       intervalNs: FIRST_INTERVAL_NS,
       dueNs: 0,
     });
-    const state = getOrCreate(this.#keys, key, create);
+    const state = this.#keys.getOrInsertComputed(key, create);
     if (state.calls.size === 0) this.#scheduled.add(state);
     const completion = event === invocation ? undefined : event;
     const values = completion && this.#clients.takeValues(invocation.id ?? 0);

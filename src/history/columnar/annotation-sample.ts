@@ -2,7 +2,6 @@
  * Decides from the first operations with annotations (see `isAnnotation`) whether the fast path may disregard them. The
  * sample says nothing about an annotation that has not varied yet, or about a kind of operation that has not occurred.
  */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { isAnnotation, isClockName, isEmpty, statesCondition } from '../conventions/field-roles.ts';
 import { isRead } from '../conventions/vocabulary.ts';
 
@@ -107,7 +106,7 @@ export class AnnotationSample {
   }
 
   #column(type: unknown, name: string): Column {
-    return getOrCreate(this.#columns, `${String(type)} ${name}`, () => ({
+    return this.#columns.getOrInsertComputed(`${String(type)} ${name}`, () => ({
       cells: new Set(),
       withValues: new Set(),
       isRepeated: false,

@@ -1,7 +1,6 @@
 /** Builds the columns of a transactional history event by event. */
 import { IntList } from '../../base/int-list.ts';
 import type { Value } from '../../base/operation.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { asKey } from '../independent.ts';
 import { KeyTable } from './keys.ts';
 import { LongestLists } from './longest-lists.ts';
@@ -68,7 +67,7 @@ export class TxnBuilder {
   invoke(process: number | string, event: number, requested: Micros | undefined): number {
     const t = this.#n++;
     if (this.#recentlyCommitted.length > 0) this.#closeBarrier(t);
-    this.#lane.push(getOrCreate(this.#processes, process, () => this.#processes.size));
+    this.#lane.push(this.#processes.getOrInsertComputed(process, () => this.#processes.size));
     this.#type.push(INFO);
     this.#invoked.push(event);
     this.#completed.push(-1);

@@ -1,5 +1,4 @@
 /** Classifies the fields that remain after an operation's name, key, value and times have been found. */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { canonicalName, isOperation, isRead, parseEventType } from './vocabulary.ts';
 
 /** The remaining fields of an invocation or a completion, by their names in the file. */
@@ -52,7 +51,7 @@ const roles = new Map<string, Role | null>();
 
 /** Returns the role that a field's name suggests, or undefined if the name is not known. */
 export function roleOf(name: string): Role | undefined {
-  return getOrCreate(roles, name, () => findRole(name) ?? null) ?? undefined;
+  return roles.getOrInsertComputed(name, () => findRole(name) ?? null) ?? undefined;
 }
 
 function findRole(name: string): Role | undefined {
@@ -71,8 +70,7 @@ export function sideOf(name: string): 'input' | 'output' | undefined {
 
 /** Returns whether a field with an unknown name stands beside the operation and does not hold a flag or a status. */
 export function isIncidental(name: string, value: unknown): boolean {
-  const isBeside = getOrCreate(
-    besideNames,
+  const isBeside = besideNames.getOrInsertComputed(
     name,
     () =>
       roleOf(name) === undefined &&
@@ -90,7 +88,10 @@ export function statesCondition(name: string, value: unknown): boolean {
 
 /** Returns whether a field is named like a time or a position in a log, which some stores use as a version. */
 export function isClockName(name: string): boolean {
-  return getOrCreate(clockNames, name, () => roleOf(name) === 'metadata' && CLOCK.test(name));
+  return clockNames.getOrInsertComputed(
+    name,
+    () => roleOf(name) === 'metadata' && CLOCK.test(name),
+  );
 }
 
 /**

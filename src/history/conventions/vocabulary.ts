@@ -1,5 +1,4 @@
 /** Translates the words that other tools use for event types and operations to hermes's names. */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { EventType } from '../event.ts';
 
 const EVENT_TYPE_SYNONYMS: Readonly<Record<EventType, string>> = {
@@ -158,7 +157,7 @@ const readNames = new Map<unknown, boolean>();
 
 /** Returns whether an operation takes no argument and returns a value, as `get` and `dequeue` do. */
 export function isRead(f: unknown): boolean {
-  return getOrCreate(readNames, f, () => READ_OPERATIONS.has(canonicalName(String(f))));
+  return readNames.getOrInsertComputed(f, () => READ_OPERATIONS.has(canonicalName(String(f))));
 }
 
 /** Returns a note that lists the renamed operations. */

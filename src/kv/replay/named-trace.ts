@@ -10,7 +10,6 @@ import { nodeId, nodeName } from '../../base/node-name.ts';
 import type { NodeId, NodeName } from '../../base/operation.ts';
 import type { ShownEvent } from '../../base/trace-event.ts';
 import { UserError } from '../../base/user-error.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import {
   type NamedScript,
   parseNamedScripts,
@@ -181,7 +180,7 @@ class Recorder implements ScriptWatcher {
 
   #tracer(name: NodeName): Tracer {
     const createTracer = () => new Tracer(this.#protocol, name, (event) => this.events.push(event));
-    return getOrCreate(this.#tracers, name, createTracer);
+    return this.#tracers.getOrInsertComputed(name, createTracer);
   }
 
   sent(flight: InFlightMessage): void {

@@ -3,7 +3,6 @@
  * keep their order, but messages that need not wait overtake them.
  */
 import type { NodeId, Result } from '../../base/operation.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 
 interface DeferredFrame {
   readonly after: number;
@@ -28,7 +27,7 @@ export class DeferredEffects {
 
   /** Defers a frame for a peer. */
   deferFrame(to: NodeId, after: number, frame: Uint8Array): void {
-    getOrCreate(this.#frames, to, (): DeferredFrame[] => []).push({ after, frame });
+    this.#frames.getOrInsertComputed(to, (): DeferredFrame[] => []).push({ after, frame });
   }
 
   deferReply(id: number, after: number, result: Result): void {

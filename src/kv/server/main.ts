@@ -134,7 +134,7 @@ function tuneForBorrowedInputs(): void {
   setFlagsFromString('--max-inlined-bytecode-size=1000');
   setFlagsFromString('--no-turbo-loop-peeling');
   // V8 prints an error for a flag that its version lacks.
-  if (process.versions.v8.startsWith('13.')) setFlagsFromString('--no-turboshaft-loop-unrolling');
+  if (process.versions.v8.startsWith('14.')) setFlagsFromString('--no-turboshaft-loop-unrolling');
 }
 
 function waitForSignal(name: 'SIGTERM' | 'SIGINT'): Promise<string> {

@@ -12,7 +12,6 @@ import { createServer, type Server, type Socket } from 'node:net';
 import { Writer } from '../../base/bytes.ts';
 import { MAX_NODES, nodeName } from '../../base/node-name.ts';
 import type { NodeId, NodeRef } from '../../base/operation.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Side } from '../../cluster/wire/link-control.ts';
 import type { Admission } from './admission.ts';
 import { afterRead } from './after-read.ts';
@@ -317,7 +316,7 @@ export class PeerLinks {
         const { id } = current.peer as NodeRef;
         // An authenticated node gets a link even if its id was not configured.
         this.#install(
-          getOrCreate(this.#links, id, () => newLink(id, undefined)),
+          this.#links.getOrInsertComputed(id, () => newLink(id, undefined)),
           current,
         );
       },

@@ -3,7 +3,6 @@
  * The slots are scanned when the earliest timer may be due; by then, most have been cancelled. There is no clock here;
  * the host asks which timers are due.
  */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { TimerOwner } from '../protocols/machine.ts';
 import { SlotList } from '../table/slot-list.ts';
 
@@ -27,7 +26,7 @@ export class Timers {
 
   /** Sets or resets a timer. `due` is in the caller's time unit. */
   set(id: string, due: number): void {
-    const owner = getOrCreate(this.#named, id, () => ({ timerId: id, timer: undefined }));
+    const owner = this.#named.getOrInsertComputed(id, () => ({ timerId: id, timer: undefined }));
     this.setOwned(owner, due);
   }
 

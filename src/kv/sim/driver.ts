@@ -4,7 +4,6 @@
  */
 import { EventQueue } from '../../base/event-queue.ts';
 import type { NodeId } from '../../base/operation.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { Core, type CpuCosts } from './core.ts';
 import type { NetworkModel } from './network.ts';
 import type { ArmedTimer, Envelope, Watcher } from './watcher.ts';
@@ -135,7 +134,7 @@ export class Driver<N extends NetworkModel = NetworkModel> implements Watcher {
   #wait(node: NodeId, scheduled: ScheduledEvent): void {
     const untilUs = this.#stalledUntil[node] as number;
     if (untilUs !== Infinity) return this.#queue.push(untilUs, scheduled);
-    getOrCreate(this.#waiting, node, (): ScheduledEvent[] => []).push(scheduled);
+    this.#waiting.getOrInsertComputed(node, (): ScheduledEvent[] => []).push(scheduled);
   }
 
   /** Runs the next scheduled event. Returns false if the queue is empty. */

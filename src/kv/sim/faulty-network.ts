@@ -9,7 +9,6 @@
 import { MAX_NODES, nodeId, nodeName } from '../../base/node-name.ts';
 import type { NodeId, NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Fault, Link } from '../../nemesis/fault.ts';
 import { sampleDelayMs } from '../../nemesis/distribution.ts';
 import { onLink } from '../../nemesis/kinds.ts';
@@ -207,7 +206,7 @@ export class FaultyNetwork implements NetworkModel {
   }
 
   #at(link: number): LinkFaults {
-    return getOrCreate(this.#linkFaults, link, () => ({ frames: [], packets: [] }));
+    return this.#linkFaults.getOrInsertComputed(link, () => ({ frames: [], packets: [] }));
   }
 
   /** Reports whether a partition drops the message. */
@@ -334,7 +333,7 @@ function isSelected(
   const type = getMessageType(message);
   if (messageTypes?.includes(type) === false) return false;
   const draw = (): boolean => random.chance(percent * 100, 10_000);
-  return byType === undefined ? draw() : getOrCreate(byType, type, draw);
+  return byType === undefined ? draw() : byType.getOrInsertComputed(type, draw);
 }
 
 function linkIndex([from, to]: Link): number {

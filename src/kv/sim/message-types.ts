@@ -2,7 +2,6 @@
  * Classifies a protocol's messages by observing a small cluster: first idle, then with requests, and then while each node
  * crashes in turn. Faults can then aim at a class of messages without any knowledge of the protocol.
  */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { random } from '../../base/random.ts';
 import type { MessageTypes } from '../../nemesis/fault.ts';
 import { type Protocol, scaledTiming } from '../protocols/protocol.ts';
@@ -21,7 +20,7 @@ const IN_FLIGHT_US = 1_800;
 const cache = new Map<Protocol, MessageTypes>();
 
 export function classifyMessages(protocol: Protocol): MessageTypes {
-  return getOrCreate(cache, protocol, () => observe(protocol));
+  return cache.getOrInsertComputed(protocol, () => observe(protocol));
 }
 
 function observe(protocol: Protocol): MessageTypes {

@@ -4,7 +4,6 @@
 import { nodeName } from '../../base/node-name.ts';
 import type { Command, NodeId, Outcome, Result } from '../../base/operation.ts';
 import type { TraceEvent } from '../../base/trace-event.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import type { ProtocolEvent } from '../protocols/machine.ts';
 import { describeMessage, Tracer } from '../trace/tracer.ts';
@@ -89,8 +88,7 @@ export class WorldTrace implements TraceObserver {
   }
 
   #getTracer(node: NodeId): Tracer {
-    return getOrCreate(
-      this.#tracers,
+    return this.#tracers.getOrInsertComputed(
       node,
       () => new Tracer(this.#protocol, nodeName(node), this.#emit, this.#recentKeys),
     );

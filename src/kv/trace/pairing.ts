@@ -4,7 +4,6 @@
  * later one on its link has arrived and it does not arrive within the maximum link delay.
  */
 import type { MessageEvent, TraceEvent } from '../../base/trace-event.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 
 /** The maximum time in µs for which a proxy or a link delays a frame. */
 const MAX_DELAY_US = 3_000_000;
@@ -48,7 +47,7 @@ export class Pairing {
   }
 
   #link(from: string, to: string): PendingSend[] {
-    return getOrCreate(this.#links, `${from}>${to}`, () => []);
+    return this.#links.getOrInsertComputed(`${from}>${to}`, () => []);
   }
 
   /** Removes old sends, and returns drops for those that never arrived although later ones did. */

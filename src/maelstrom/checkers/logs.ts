@@ -1,5 +1,4 @@
 /** Checks the `kafka` workload with the `kafka` property, and reports the result in Maelstrom's format. */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { given } from '../../base/given.ts';
 import type { Value } from '../../base/operation.ts';
 import { checkHistory } from '../../checkers/check.ts';
@@ -76,14 +75,16 @@ function consumeCounts(history: readonly TestEvent[]): object {
       for (const [key, entries] of polledEntries(event))
         for (const [, message] of entries) {
           const id = `${event.process} ${jsonKey([key, message])}`;
-          getOrCreate(counts, id, () => ({ key, message, count: 0 })).count++;
+          counts.getOrInsertComputed(id, () => ({ key, message, count: 0 })).count++;
         }
   const distribution = new Map<number, number>();
   const duplicates = new Map<string, Map<unknown, number>>();
   for (const { key, message, count } of counts.values()) {
     distribution.set(count, (distribution.get(count) ?? 0) + 1);
     if (count > 1)
-      getOrCreate(duplicates, key, () => new Map<unknown, number>()).set(fromJson(message), count);
+      duplicates
+        .getOrInsertComputed(key, () => new Map<unknown, number>())
+        .set(fromJson(message), count);
   }
   return {
     distribution: new Map([...distribution].toSorted(([a], [b]) => a - b)),

@@ -1,5 +1,4 @@
 /** Measures consumer lag: how long a log has held a message newer than the last one that a consumer has seen. */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { TestEvent } from '../history.ts';
 import { fromJson } from '../../history/formats/write-edn.ts';
 import { highestOffsets } from './log-steps.ts';
@@ -20,7 +19,7 @@ export function* computeLags(history: readonly TestEvent[]): Generator<Lag> {
   for (const event of history) {
     const { process, f, type, value } = event;
     if (type !== 'ok' || process === 'nemesis') continue;
-    const offsets = getOrCreate(positions, process, () => new Map<string, number>());
+    const offsets = positions.getOrInsertComputed(process, () => new Map<string, number>());
     if (f === 'assign') {
       const keys = value as readonly string[];
       positions.set(process, new Map(keys.map((key) => [key, offsets.get(key) ?? -1])));
@@ -44,7 +43,7 @@ function offsetKnownTimes(
   for (const event of history) {
     if (event.type !== 'ok' || (event.f !== 'poll' && event.f !== 'send')) continue;
     for (const [key, highest] of highestOffsets(event)) {
-      const offsets = getOrCreate(knownSince, key, () => new Map<number, number>());
+      const offsets = knownSince.getOrInsertComputed(key, () => new Map<number, number>());
       for (let i = highest; i >= 0 && !offsets.has(i); i--) offsets.set(i, event.time);
     }
   }

@@ -4,7 +4,6 @@
  * partitioned.
  */
 import { type Random, random } from '../../base/random.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { type Message, involvesClient } from '../../cluster/wire/node-protocol/message.ts';
 import type { Journal } from './journal.ts';
 import type { Grudge } from './partitions.ts';
@@ -136,7 +135,9 @@ export class Network implements Transport {
 
   #linkRandom(src: string, dest: string): Random {
     const link = `${src}>${dest}`;
-    return getOrCreate(this.#linkRandoms, link, () => random(`${this.#options.seed}/${link}`));
+    return this.#linkRandoms.getOrInsertComputed(link, () =>
+      random(`${this.#options.seed}/${link}`),
+    );
   }
 }
 

@@ -3,7 +3,6 @@
  * message is delivered at its recorded position. Client requests come from the recording, and services use the recorded
  * seed. A node that depends only on its messages therefore behaves identically.
  */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { JournalEvent } from '../network/journal.ts';
 import type { Delivered } from '../network/network.ts';
 import { jsonKey } from '../../cluster/wire/node-protocol/json.ts';
@@ -68,7 +67,7 @@ export class RecordedOrder {
   release(): void {}
 
   send(message: Message): void {
-    getOrCreate(this.#unmatched, message.src, () => []).push(message);
+    this.#unmatched.getOrInsertComputed(message.src, () => []).push(message);
     this.#wake();
   }
 

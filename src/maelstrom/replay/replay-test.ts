@@ -2,7 +2,6 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { type WorkloadClient, performOperation } from '../clients/completion.ts';
 import type { TestEvent } from '../history.ts';
 import { type JournalEvent, readJournal, countTraffic } from '../network/journal.ts';
@@ -180,7 +179,7 @@ async function rebuildHistory(
     const { type, process, via = '', node = '', index } = invoked;
     const completed = completions.get(index);
     if (type !== 'invoke' || process === 'nemesis' || completed === undefined) continue;
-    const client = getOrCreate(clients, via, () => connect(via, node));
+    const client = clients.getOrInsertComputed(via, () => connect(via, node));
     const completion = await performOperation(client, invoked);
     // A response that timed out in the recording still counts as a timeout.
     if (completed.error === 'net-timeout') continue;

@@ -1,6 +1,5 @@
 /** Kafka-style append-only logs. Clients send messages, poll from their current offsets and commit their progress. */
 import type { Random } from '../../base/random.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Invocation, TestEvent } from '../history.ts';
 import { checkLogs } from '../checkers/logs.ts';
 import {
@@ -155,7 +154,7 @@ class FinalPolls implements FinalRequests {
 
   next({ client, process }: { client: number; process: number }): Invocation | undefined {
     this.#clientOf.set(process, client);
-    const progress = getOrCreate(this.#remaining, client, () => ({
+    const progress = this.#remaining.getOrInsertComputed(client, () => ({
       step: 0,
       keys: new Map(this.#highest),
     }));

@@ -1,5 +1,4 @@
 /** The `lin-kv` workload: independent linearizable registers with read, write and compare-and-set. */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { checkHistory } from '../../checkers/check.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
 import type { HistoryEvent } from '../../history/event.ts';
@@ -58,7 +57,7 @@ function checkRegisters(history: readonly TestEvent[]): WorkloadResult {
     const [key, value] = event.value as readonly [number, unknown];
     const { index, process, type, f, time } = event;
     const historyEvent = { index, process, type, f, key, value: toValue(value), time };
-    getOrCreate(byKey, key, () => []).push(historyEvent);
+    byKey.getOrInsertComputed(key, () => []).push(historyEvent);
   }
   const verdicts = [...byKey].map(([key, events]) => {
     const keyHistory = {

@@ -1,5 +1,4 @@
 /** The `unique-ids` workload, in which nodes generate globally unique IDs of any type. */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { TestEvent } from '../history.ts';
 import { anything } from '../../cluster/wire/node-protocol/schema.ts';
 import { jsonKey } from '../../cluster/wire/node-protocol/json.ts';
@@ -22,7 +21,7 @@ export const uniqueIds: MaelstromWorkload = {
     for (const event of history) {
       if (event.f !== 'generate' || event.type !== 'ok') continue;
       acknowledged++;
-      getOrCreate(byId, jsonKey(event.value), () => []).push(event);
+      byId.getOrInsertComputed(jsonKey(event.value), () => []).push(event);
       range = [
         range === undefined || isLess(event.value, range[0]) ? event.value : range[0],
         range === undefined || isLess(range[1], event.value) ? event.value : range[1],

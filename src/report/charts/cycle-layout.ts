@@ -1,5 +1,4 @@
 /** Lays out the boxes and arrows of a cycle diagram. */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { type Point, type Route, bezierPoint, polylineRoute, curveRoute } from './cycle-route.ts';
 import { CHAR_WIDTH } from './frame.ts';
 import type { Arrow, Box, CycleDiagram } from './cycle-diagram.ts';
@@ -176,7 +175,7 @@ class ArrowRouter {
   }
 
   #touch(box: number, side: Side, arrow: number, other: number): void {
-    getOrCreate(this.#ends, `${box} ${side}`, () => []).push({ arrow, other });
+    this.#ends.getOrInsertComputed(`${box} ${side}`, () => []).push({ arrow, other });
   }
 
   #route(

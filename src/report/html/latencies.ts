@@ -3,7 +3,6 @@
  * each occupied cell and outcome, and quantiles for each interval.
  */
 import { quantile } from '../../base/quantile.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { type Operation, type OutcomeName, outcomeName } from './operations.ts';
 
 /** The width and height of the plot, in cells. */
@@ -51,7 +50,9 @@ export function aggregateLatencies(
     const height = Math.log10(Math.max(latency, fromMs) / fromMs) / decades;
     const column = Math.min(grid.columns - 1, Math.floor(timeFraction * grid.columns));
     const row = Math.min(grid.rows - 1, Math.floor(height * grid.rows));
-    getOrCreate(occupiedCells, outcome, () => new Set<number>()).add(column * grid.rows + row);
+    occupiedCells
+      .getOrInsertComputed(outcome, () => new Set<number>())
+      .add(column * grid.rows + row);
     if (outcome === 'ok' || outcome === 'mismatch')
       intervals[
         Math.min(QUANTILE_INTERVALS - 1, Math.floor(timeFraction * QUANTILE_INTERVALS))

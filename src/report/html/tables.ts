@@ -1,6 +1,5 @@
 /** Renders the tables of a report: faults, operations, errors and nodes. */
 import { count, duration, plural } from '../../base/format.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { PropertyResult } from '../../checkers/verdict.ts';
 import { END_CAUSES, START_CAUSES } from '../../runner/run/fault-record.ts';
 import type { FaultResult } from '../../runner/run/results.ts';
@@ -130,7 +129,7 @@ export function operationsTable(operations: readonly Operation[], timed: boolean
   const kinds = new Map<string, ReturnType<typeof emptyStats>>();
   for (const operation of operations) {
     const { invoke, end } = operation;
-    const kind = getOrCreate(kinds, invoke.f, emptyStats);
+    const kind = kinds.getOrInsertComputed(invoke.f, emptyStats);
     const outcome = outcomeName(operation);
     kind.counts[outcome]++;
     if (end !== undefined && (outcome === 'ok' || outcome === 'mismatch'))

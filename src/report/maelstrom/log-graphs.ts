@@ -1,6 +1,5 @@
 /** Draws the charts of the Kafka workload: consumer lag and unseen messages. */
 import type { TestEvent } from '../../maelstrom/history.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { computeLags } from '../../maelstrom/checkers/realtime-lag.ts';
 import { jsonKey } from '../../cluster/wire/node-protocol/json.ts';
 import { type LogStep, polledEntries } from '../../maelstrom/checkers/log-steps.ts';
@@ -31,7 +30,7 @@ export function logGraphs(
 function lagSeries(history: readonly TestEvent[], clients: number): Series[] {
   const maxLags = new Map<number, Map<number, number>>();
   for (const { time, process, lag } of computeLags(history)) {
-    const byTime = getOrCreate(maxLags, process % clients, () => new Map<number, number>());
+    const byTime = maxLags.getOrInsertComputed(process % clients, () => new Map<number, number>());
     byTime.set(time, Math.max(lag, byTime.get(time) ?? 0));
   }
   return [...maxLags]

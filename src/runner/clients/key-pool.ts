@@ -3,7 +3,6 @@
  * when it reaches its quota of operations or has too many indeterminate ones.
  */
 import type { Random } from '../../base/random.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { zipf } from './zipf.ts';
 
 /** A key is retired after this many `info` operations, because each one enlarges the checker's search. */
@@ -104,7 +103,7 @@ export class KeyPool {
   }
 
   #count(key: number): KeyCounts {
-    return getOrCreate(this.#used, key, () => ({ ops: 0, infos: 0 }));
+    return this.#used.getOrInsertComputed(key, () => ({ ops: 0, infos: 0 }));
   }
 
   #retire(key: number): void {

@@ -1,7 +1,6 @@
 /** Plans runs on a machine that supports every kind of fault. */
 import { cases, TEST_SEED } from '../../base/cases.case.ts';
 import { fromKeys } from '../../base/from-keys.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { prepareTest } from '../../extensions/extensions.ts';
 import { type Fault, FAULT_KINDS, restoresDefaults } from '../../nemesis/fault.ts';
 import { makePlan } from './make-plan.ts';
@@ -25,7 +24,7 @@ export async function planSeeds(
 ): Promise<Plan[]> {
   const { runtime = 'process', system, protocol, workload, mode, options, bugs } = flags;
   const selection = { runtime, system, protocol, workload, mode, options, bugs };
-  const setup = getOrCreate(setups, JSON.stringify(selection), () => prepareTest(selection));
+  const setup = setups.getOrInsertComputed(JSON.stringify(selection), () => prepareTest(selection));
   const { request: defaults, context } = await setup;
   const request = { ...defaults, ...flags };
   const overrides = declarations && { inMode: undefined as never, ...declarations };

@@ -1,5 +1,4 @@
 /** Counts the updates of a run and how many of them contended, which is what gives its check a chance to fail. */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { Value } from '../../base/operation.ts';
 import { isResponse } from '../../base/outcomes.ts';
 import type { HistoryEvent } from '../../history/event.ts';
@@ -60,7 +59,7 @@ function findOverlapping(attempts: readonly Attempt[]): Attempt[] {
   const byKey = new Map<Value, { alone: Attempt[]; end: number }>();
   for (const attempt of attempts)
     for (const key of attempt.keys) {
-      const earlier = getOrCreate(byKey, key, () => ({ alone: [], end: -1 }));
+      const earlier = byKey.getOrInsertComputed(key, () => ({ alone: [], end: -1 }));
       while ((earlier.alone.at(-1)?.end ?? -1) > attempt.start)
         overlapping.add(earlier.alone.pop() as Attempt);
       if (earlier.end > attempt.start) overlapping.add(attempt);

@@ -1,6 +1,5 @@
 /** Selects a bounded number of log lines from each node, around the moment at which a run went wrong. */
 import { stripVTControlCharacters } from 'node:util';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import { given } from '../../base/given.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { printable } from '../../base/printable.ts';
@@ -148,7 +147,7 @@ async function readTimes({ logTimes }: RunDirectory): Promise<Times> {
     for await (const text of readLines(logTimes)) {
       const record = JSON.parse(text) as LogTime;
       if (!Number.isFinite(record.time) || !Number.isInteger(record.lines)) break;
-      getOrCreate(times, record.node, (): LogTime[] => []).push(record);
+      times.getOrInsertComputed(record.node, (): LogTime[] => []).push(record);
     }
   } catch {
     // The rest of the report does not depend on the logs.
@@ -160,7 +159,7 @@ async function readTimes({ logTimes }: RunDirectory): Promise<Times> {
 async function readSimulatedTimes({ nodes }: RunDirectory): Promise<Times> {
   const times = new Map<NodeName, LogTime[]>();
   for (const [node, file] of nodeLogs(nodes)) {
-    const records = getOrCreate(times, node, (): LogTime[] => []);
+    const records = times.getOrInsertComputed(node, (): LogTime[] => []);
     for await (const text of readLines(file)) {
       const time = Math.round(Number.parseFloat(text) * 1e9) || (records.at(-1)?.time ?? 0);
       records.push({ time, node, lines: records.length + 1 });

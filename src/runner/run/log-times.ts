@@ -4,7 +4,6 @@
  * numbers, which remain valid when secrets are masked.
  */
 import { createReadStream, statSync } from 'node:fs';
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { NEWLINE } from '../../history/columnar/characters.ts';
 import type { RunDirectory } from '../../history/store.ts';
@@ -58,7 +57,7 @@ export class LogWatcher {
     const ms = performance.now();
     for (const [node, file] of nodeLogs(this.#directory.nodes)) {
       const bytes = fileSize(file);
-      const sizes = getOrCreate(this.#sizes, node, (): Size[] => []);
+      const sizes = this.#sizes.getOrInsertComputed(node, (): Size[] => []);
       // A program that reopens its log may truncate it, which invalidates the earlier sizes.
       if (bytes < (sizes.at(-1)?.[1] ?? 0)) sizes.length = 0;
       if (bytes !== sizes.at(-1)?.[1]) sizes.push([ms, bytes]);

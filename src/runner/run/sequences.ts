@@ -1,5 +1,4 @@
 /** Decides when each fault becomes due: at its planned time, or relative to the previous fault in its sequence. */
-import { getOrCreate } from '../../base/get-or-create.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { HANDOVER_SEQUENCE } from '../../nemesis/fault.ts';
 import type { ConditionContext } from './conditions/condition.ts';
@@ -39,7 +38,7 @@ export class Sequences {
   add(entry: FaultState): void {
     const { sequence, accompanies } = entry.fault;
     if (sequence === undefined) return;
-    const { turns } = getOrCreate(this.#sequences, sequence, () => ({ turns: [], next: 0 }));
+    const { turns } = this.#sequences.getOrInsertComputed(sequence, () => ({ turns: [], next: 0 }));
     if (!accompanies) turns.push({ entry, companions: [] });
     const turn = turns.at(-1);
     if (sequence === HANDOVER_SEQUENCE) this.#beforeEpisodes.push(entry);

@@ -4,7 +4,6 @@ import type { HistoryEvent } from '../../history/event.ts';
 import { count } from '../../base/format.ts';
 import { Histogram } from '../../base/histogram.ts';
 import { isResponse, isSilence } from '../../base/outcomes.ts';
-import { getOrCreate } from '../../base/get-or-create.ts';
 
 /** A `mismatch` is a compare-and-set that found a different value, and so acts as a read. */
 const OUTCOMES = ['ok', 'mismatch', 'fail', 'info'] as const;
@@ -111,7 +110,7 @@ export class Tally {
 
   #operation(f: string): OperationTally {
     const make = () => ({ ok: 0, mismatch: 0, fail: 0, info: 0, latency: new Histogram() });
-    return getOrCreate(this.byOperation, f, make);
+    return this.byOperation.getOrInsertComputed(f, make);
   }
 
   /**
@@ -140,7 +139,7 @@ export class Tally {
 
   #error(text: string): void {
     const kind = text.replaceAll(NUMBER_OR_MARK, '#');
-    const entry = getOrCreate(this.#errors, kind, () => ({ text, count: 0 }));
+    const entry = this.#errors.getOrInsertComputed(kind, () => ({ text, count: 0 }));
     entry.count += 1;
     if (entry.text === text) return;
     const numbers = entry.text.match(NUMBER_OR_MARK) ?? [];

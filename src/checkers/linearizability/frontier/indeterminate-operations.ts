@@ -2,7 +2,6 @@
  * Tracks indeterminate operations by kind. Each stays open from its invocation to the end and may be applied once.
  * Operations of the same kind are interchangeable, so they are only counted.
  */
-import { getOrCreate } from '../../../base/get-or-create.ts';
 import { NEVER } from '../../calls.ts';
 import type { Multisets } from './multisets.ts';
 import { type Task, hasIndeterminate } from './task.ts';
@@ -58,7 +57,7 @@ export class IndeterminateOperations {
    * to -1. Kinds are numbered by their first invocation, so those that have been invoked come first.
    */
   select(table: Int32Array | undefined, value: number): readonly number[] {
-    const index = getOrCreate(this.#indexes, table, () =>
+    const index = this.#indexes.getOrInsertComputed(table, () =>
       Map.groupBy(this.kinds.keys(), (number) => table?.[this.kinds[number] as number] ?? -1),
     );
     return index.get(value) ?? NO_KINDS;

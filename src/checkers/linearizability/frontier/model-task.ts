@@ -3,7 +3,6 @@
  * are encountered, and transitions are memoized.
  */
 import type { Op, Outcome, Value } from '../../../base/operation.ts';
-import { getOrCreate } from '../../../base/get-or-create.ts';
 import { type Call, NEVER, isDefinite, isIndeterminate, toOp, toOutcome } from '../../calls.ts';
 import type { Foreseen, Foresight, Model } from '../../checker.ts';
 import { ValueIndex } from '../../value-index.ts';
@@ -190,7 +189,10 @@ export class ModelTransitions<S> implements Transitions {
   }
 
   number(state: S): number {
-    return getOrCreate(this.#ids, this.#model.key(state), () => this.#states.push(state) - 1);
+    return this.#ids.getOrInsertComputed(
+      this.#model.key(state),
+      () => this.#states.push(state) - 1,
+    );
   }
 
   #step(state: number, kind: number): number {

@@ -3,7 +3,6 @@
  * interchangeable, so a multiset is a vector of counts by kind. The vector is divided into pages, which multisets
  * share, so that extending one does not copy thousands of counts.
  */
-import { getOrCreate } from '../../../base/get-or-create.ts';
 import { IntList } from '../../../base/int-list.ts';
 
 const PAGE_BITS = 6;
@@ -107,7 +106,7 @@ export class Multisets {
     this.#counts = new IntList();
     const copyPages = (id: number): void => {
       for (const page of pages.subarray(id * this.#width, (id + 1) * this.#width))
-        this.#pages.push(getOrCreate(newOffsets, page, () => this.#copyPage(counts, page)));
+        this.#pages.push(newOffsets.getOrInsertComputed(page, () => this.#copyPage(counts, page)));
     };
     copyPages(0);
     this.#size = [0];
@@ -156,6 +155,6 @@ export class Multisets {
   #register(size: number, hash: number): void {
     const id = this.#size.push(size) - 1;
     this.#hash.push(hash);
-    getOrCreate(this.#byHash, hash, () => []).push(id);
+    this.#byHash.getOrInsertComputed(hash, () => []).push(id);
   }
 }

@@ -4,7 +4,7 @@
  */
 
 /** The image from which the base is built when a registry is reachable. */
-export const NODE_IMAGE = 'node:24-bookworm-slim';
+export const NODE_IMAGE = 'node:26-bookworm-slim';
 
 /** The name of the first build stage. */
 export const BASE_STAGE = 'base';

@@ -23,7 +23,7 @@ export async function machineRoot(extras: readonly TarEntry[] = []): Promise<Tar
   if (missing.length > 0) {
     throw new UserError(
       `an image cannot be built from this machine's files without ${missing.join(', ')}.`,
-      'Install them (on Debian: apt-get install iproute2 iptables mount), or pull node:24-bookworm-slim.',
+      'Install them (on Debian: apt-get install iproute2 iptables mount), or pull node:26-bookworm-slim.',
     );
   }
   const node = realpathSync(process.execPath);

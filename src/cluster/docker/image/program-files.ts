@@ -4,7 +4,7 @@
  */
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
-import module from 'node:module'; // A named import would fail on Node 20 before the version check could explain why.
+import { stripTypeScriptTypes } from 'node:module';
 import { dirname, extname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { AGENT_PATH, AGENT_SCRIPT } from './agent-script.ts';
@@ -96,7 +96,7 @@ function toTarEntry(path: string, text: string): TarEntry {
 
 /** Strips types and rewrites imports to `.js`, so that containers need not do so at startup. */
 function strip(text: string): string {
-  const javascript = module.stripTypeScriptTypes(text);
+  const javascript = stripTypeScriptTypes(text);
   return javascript.replaceAll(IMPORT, (all) => all.replace(/\.ts'/, ".js'"));
 }
 

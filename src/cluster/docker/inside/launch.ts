@@ -40,7 +40,7 @@ if (line === undefined) process.exit(0);
 const { command, args, env } = JSON.parse(line) as Launch;
 process.removeAllListeners('warning');
 process.on('warning', () => {});
-(process as Required<Pick<NodeJS.Process, 'execve'>>).execve(command, [command, ...args], {
+process.execve!(command, [command, ...args], {
   ...process.env,
   ...env,
 } as NodeJS.ProcessEnv);

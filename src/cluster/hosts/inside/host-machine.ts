@@ -5,7 +5,6 @@ import { open as openFile, readdir } from 'node:fs/promises';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { delimiter, join } from 'node:path';
 import { StringDecoder } from 'node:string_decoder';
-import { getOrCreate } from '../../../base/get-or-create.ts';
 import type { NodeName } from '../../../base/operation.ts';
 import type { Command, DriverEvent } from '../../driver.ts';
 import { Machine, type MachineOptions } from '../../local/machine.ts';
@@ -49,7 +48,7 @@ export class HostMachine extends Machine {
   /** Appends this host's PATH to the one in the command's environment. */
   override start(node: NodeName, program: Command): Promise<void> {
     const open = (): number => openSync(this.process(node).logFile, 'a+');
-    getOrCreate(this.#logs, node, () => ({ file: open(), decoder: new StringDecoder() }));
+    this.#logs.getOrInsertComputed(node, () => ({ file: open(), decoder: new StringDecoder() }));
     const requested = program.env?.['PATH'];
     if (requested === undefined) return super.start(node, program);
     const PATH = [requested, process.env['PATH']].join(delimiter);

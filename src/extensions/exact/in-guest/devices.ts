@@ -2,14 +2,13 @@
 import { execFileSync } from 'node:child_process';
 import { fstatSync, globSync, openSync, readFileSync, readSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { getOrCreate } from '../../../base/get-or-create.ts';
 import { type Frame, MAILBOX, PAUSE_SLOT } from '../protocol.ts';
 
 const descriptors = new Map<string, number>();
 
 /** Devices are opened on first use, because the bundle may load this module on the host too. */
 function device(name: 'mem' | 'vport0p1' | 'vport0p2'): number {
-  return getOrCreate(descriptors, name, () => openSync(`/dev/${name}`, 'r+'));
+  return descriptors.getOrInsertComputed(name, () => openSync(`/dev/${name}`, 'r+'));
 }
 
 /** The header of the mailbox. The compiler cannot turn an element into a constant, which would change the code. */
@@ -58,7 +57,7 @@ export class FileSender {
   /** Sends the lines that were added to the files that match. `isFinal` includes a last line without its newline. */
   send(pattern: string, isFinal = false): void {
     for (const name of globSync(pattern, { cwd: this.#dir }).toSorted()) {
-      const file = getOrCreate(this.#files, name, () => ({
+      const file = this.#files.getOrInsertComputed(name, () => ({
         fd: openSync(join(this.#dir, name), 'r'),
         sent: 0,
       }));

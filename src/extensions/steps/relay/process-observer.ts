@@ -1,7 +1,6 @@
 /** Samples the connections and the SQLite databases that the processes of an application have open. */
 import { closeSync, openSync, readSync, statSync } from 'node:fs';
 import type { Socket } from 'node:net';
-import { getOrCreate } from '../../../base/get-or-create.ts';
 import type { NodeName } from '../../../base/operation.ts';
 import {
   listOpenFiles,
@@ -131,7 +130,9 @@ export class ProcessObserver {
     const nowMs = performance.now();
     for (const pid of this.#processes.keys()) if (!pids.has(pid)) this.#processes.delete(pid);
     return [...pids].flatMap((pid) => {
-      const known = getOrCreate(this.#processes, pid, (): KnownProcess => ({ sinceMs: nowMs }));
+      const known = this.#processes.getOrInsertComputed(pid, (): KnownProcess => ({
+        sinceMs: nowMs,
+      }));
       if (known.sinceMs > -Infinity)
         known.owner ??= [...this.#markers].find(([, marker]) => hasMarker(pid, marker))?.[0];
       if (nowMs - known.sinceMs > EXEC_MS) known.sinceMs = -Infinity;

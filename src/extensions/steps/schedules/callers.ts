@@ -4,7 +4,6 @@
  */
 import { outcomeFromError } from '../../../base/client-outcome.ts';
 import { WorkloadError } from '../../../base/client-error.ts';
-import { getOrCreate } from '../../../base/get-or-create.ts';
 import { Definite, type Op, type Outcome } from '../../../base/operation.ts';
 import { FIRST_SCHEDULE_PROCESS } from '../../../checkers/steps/step-events.ts';
 import type { Client } from '../../../cluster/target/client.ts';
@@ -72,7 +71,7 @@ export class Callers {
   /** Makes a call and records it. `extraMs` is the time for which it may be held. */
   async call(slot: number, op: Op, extraMs: number): Promise<Outcome> {
     const { recordInvocation, recordCompletion, plan } = this.#run;
-    const process = getOrCreate(this.#processes, slot, () => this.#nextProcess++);
+    const process = this.#processes.getOrInsertComputed(slot, () => this.#nextProcess++);
     const invocation = recordInvocation(process, op, this.getNode(slot).name);
     const signal = abortAfter(plan.clients.timeoutMs + extraMs);
     const outcome = await raceAbort(this.#connect(slot), signal)

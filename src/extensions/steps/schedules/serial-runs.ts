@@ -1,5 +1,4 @@
 /** Runs calls one after another without a fault, and learns their footprints from those runs. */
-import { getOrCreate } from '../../../base/get-or-create.ts';
 import { nameSequence } from '../../../checkers/serial/serial-events.ts';
 import { MIN_SERIAL_RUNS } from '../../../checkers/serial/serial-model.ts';
 import type { PlannedCall } from '../../../checkers/steps/step-events.ts';
@@ -59,7 +58,7 @@ export class SerialRuns {
   }
 
   list(calls: Calls): Performed[] {
-    return getOrCreate(this.#runs, nameSequence(calls), () => []);
+    return this.#runs.getOrInsertComputed(nameSequence(calls), () => []);
   }
 
   /** Returns the footprint of the last call. */

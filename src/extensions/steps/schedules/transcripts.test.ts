@@ -5,7 +5,6 @@
  */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { getOrCreate } from '../../../base/get-or-create.ts';
 import type { Link, Step } from '../relay/link.ts';
 import { Simulation } from '../simulation.case.ts';
 import { nameTrap } from '../traps/shape-census.ts';
@@ -95,7 +94,7 @@ class Replay {
 
   #getLink(connection: string): Link {
     const [from = '', to] = connection.split(' ');
-    return getOrCreate(this.#links, connection, () => this.#simulation.createLink(from, to));
+    return this.#links.getOrInsertComputed(connection, () => this.#simulation.createLink(from, to));
   }
 }
 

@@ -1,5 +1,4 @@
 /** Tests each suspected difference with replays and fresh serial runs, and announces it as soon as it is confirmed. */
-import { getOrCreate } from '../../../base/get-or-create.ts';
 import {
   type Comparator,
   MIN_RECURRENCES,
@@ -173,7 +172,7 @@ export class Confirmer {
   }
 
   #getConfirmation(name: string): Confirmation {
-    return getOrCreate(this.#confirmations, name, () => ({ replayed: [] }));
+    return this.#confirmations.getOrInsertComputed(name, () => ({ replayed: [] }));
   }
 }
 

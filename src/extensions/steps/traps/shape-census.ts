@@ -2,7 +2,6 @@
  * Counts the shapes of the requests that each service sends or is pushed, whichever call they belong to, and derives the
  * traps that they need. It reads no clock, and acts on no connection.
  */
-import { getOrCreate } from '../../../base/get-or-create.ts';
 import type { Schedule, Trap } from '../../../checkers/steps/step-events.ts';
 import type { StepCounts } from '../../../nemesis/step-coverage.ts';
 import { beginsStep, type Message, nameShape } from '../message.ts';
@@ -276,7 +275,7 @@ function count(
     seen: 0,
     lastSeenMs: -Infinity,
   });
-  const shape = getOrCreate(shapes, point, create);
+  const shape = shapes.getOrInsertComputed(point, create);
   if (keys.length > 0 || timeMs - shape.lastSeenMs >= BURST_MS) {
     shape.seen += 1;
     shape.lastSeenMs = timeMs;

@@ -1,5 +1,4 @@
 /** Sets traps under the ordinary load, one fault at a time, and requires the application to recover from each. */
-import { getOrCreate } from '../../../base/get-or-create.ts';
 import type { Trap } from '../../../checkers/steps/step-events.ts';
 import { describeTrap } from '../../../checkers/steps/trace-text.ts';
 import { staggerSteps } from '../../../nemesis/step-coverage.ts';
@@ -196,7 +195,7 @@ export class TrapRunner {
     armed.awaitRecurrence();
     await this.#waitUnderLoad(() => armed.hasRecurred || services.exits > exits, RECURRENCE_MS);
     if (!armed.hasRecurred) await this.#confirmRecovery();
-    if (getOrCreate(this.#instances, nameGroup(service), () => service) === service)
+    if (this.#instances.getOrInsertComputed(nameGroup(service), () => service) === service)
       this.#repetitions.set(name, (this.#repetitions.get(name) ?? 0) + 1);
     // A service that exits at a reset cannot accumulate leaks.
     if (services.exits > exits) this.#repetitions.set(name, REPETITIONS);

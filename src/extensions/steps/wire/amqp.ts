@@ -1,5 +1,4 @@
 /** Labels the messages and acknowledgements of AMQP 0-9-1. Logins and declarations are not labelled. */
-import { getOrCreate } from '../../../base/get-or-create.ts';
 import { MASK } from '../../../base/secrets.ts';
 import { AmqpReader, type Method, PROTOCOL_HEADER } from './amqp-reader.ts';
 import { blankIds, type Decoder, type Push, type Reply, type Request } from './decoder.ts';
@@ -53,7 +52,7 @@ export class AmqpDecoder implements Decoder {
   }
 
   #getChannel({ channel }: Method): Channel {
-    return getOrCreate(this.#channels, channel, () => ({
+    return this.#channels.getOrInsertComputed(channel, () => ({
       unconfirmed: new Map(),
       unanswered: [],
       deliveries: new Map(),

@@ -1,6 +1,5 @@
 /** Labels SQL statements and their rows, for PostgreSQL and MySQL. */
 import { plural } from '../../../base/format.ts';
-import { getOrCreate } from '../../../base/get-or-create.ts';
 import { MASK } from '../../../base/secrets.ts';
 import { blankIds, CONTROL, joinRequests, MAX_TEXT_LENGTH, type Request } from './decoder.ts';
 import { isSensitiveName, maskMembers } from './masking.ts';
@@ -72,7 +71,7 @@ export function labelStatement(
   parameters: readonly string[] = [],
 ): Statement {
   if (analyses.size >= MAX_ANALYSES) analyses.clear();
-  const { tokens, ...statement } = getOrCreate(analyses, `${dialect} ${source}`, () =>
+  const { tokens, ...statement } = analyses.getOrInsertComputed(`${dialect} ${source}`, () =>
     analyze(source, dialect),
   );
   if (statement.kind === 'control') return CONTROL;

@@ -5,7 +5,6 @@
  */
 import { plural } from '../../../base/format.ts';
 import { IntList } from '../../../base/int-list.ts';
-import { getOrCreate } from '../../../base/get-or-create.ts';
 import { orderByTime } from '../rows/order-by-time.ts';
 import { TieCounter } from '../rows/tied-times.ts';
 import { isRead } from '../../conventions/vocabulary.ts';
@@ -218,7 +217,7 @@ export class OperationRows {
   }
 
   #idOf(process: number | string): number {
-    return getOrCreate(this.#processes, process, () => this.#processes.size);
+    return this.#processes.getOrInsertComputed(process, () => this.#processes.size);
   }
 }
 

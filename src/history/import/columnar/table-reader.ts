@@ -3,7 +3,6 @@
  * rows with that layout match a learned template. Tables with decreasing event times or multi-line strings are left to
  * the general reader.
  */
-import { getOrCreate } from '../../../base/get-or-create.ts';
 import { isRead, canonicalName } from '../../conventions/vocabulary.ts';
 import type { Operation, Row } from '../rows/order-by-time.ts';
 import type { Timestamp } from '../rows/timestamps.ts';
@@ -175,8 +174,9 @@ export class TableReader extends LineReader {
     const incidental = entries.filter(([, value]) => value === null).join();
     return (
       entries.every((entry) => (isPlain(entry) || isUnset(entry)) && !statesCondition(...entry)) &&
-      getOrCreate(this.#firstFields, `${String(f)} ${type === 'invoke'}`, () => text) === text &&
-      getOrCreate(this.#firstFields, `${type === 'invoke'}`, () => incidental) === incidental
+      this.#firstFields.getOrInsertComputed(`${String(f)} ${type === 'invoke'}`, () => text) ===
+        text &&
+      this.#firstFields.getOrInsertComputed(`${type === 'invoke'}`, () => incidental) === incidental
     );
   }
 

@@ -3,7 +3,6 @@
  * Histories with a hermes header do not need this.
  */
 import { plural } from '../../../base/format.ts';
-import { getOrCreate } from '../../../base/get-or-create.ts';
 import type { Value } from '../../../base/operation.ts';
 import { isAnnotation, significantFields, splitVersion } from '../../conventions/field-roles.ts';
 import { normalizeOperationName, parseEventType } from '../../conventions/vocabulary.ts';
@@ -63,7 +62,7 @@ export class EventNormalizer {
     if (json['mismatch'] === 'true') json['mismatch'] = true;
     if (type !== 'invoke' && type !== 'ok') json['type'] = parseEventType(type) ?? type;
     if (typeof f === 'string')
-      json['f'] = getOrCreate(this.#names, f, () => normalizeOperationName(f));
+      json['f'] = this.#names.getOrInsertComputed(f, () => normalizeOperationName(f));
     if (typeof f === 'string' && f !== '' && json['f'] === f) this.#normalNames.add(f);
     json['value'] = withCasPair(json)['value'];
     if (isMicros(json['value'])) {

@@ -1,5 +1,4 @@
 /** Restores the order of events whose lines disagree with their indices or times. */
-import { getOrCreate } from '../../../base/get-or-create.ts';
 import { type Operation, type Row, orderByTime, pairByTime } from './order-by-time.ts';
 import type { ChooseTies, RecordSink } from '../../formats/record-sink.ts';
 import { TieCounter } from './tied-times.ts';
@@ -51,7 +50,7 @@ export function* inTimeOrder(
       ends ? elapsedBetween(origin, ends) : Number.NaN,
     ),
     process: Int32Array.from(operations, ({ invoke }) =>
-      getOrCreate(processes, invoke['process'], () => processes.size),
+      processes.getOrInsertComputed(invoke['process'], () => processes.size),
     ),
   };
   const overlapping = orderByTime(times);

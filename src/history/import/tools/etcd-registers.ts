@@ -2,7 +2,6 @@
  * Projects etcd requests onto one register per key. The operations of a request all span the whole request, so every
  * linearization of the requests also linearizes each register, and a violation on a register is a violation by etcd.
  */
-import { getOrCreate } from '../../../base/get-or-create.ts';
 import type { Value } from '../../../base/operation.ts';
 import type { EtcdRequest, RangeStep, Step } from './etcd-requests.ts';
 
@@ -57,7 +56,7 @@ export function toRegisterOperations(requests: readonly EtcdRequest[]): Register
 function collectKeyFacts(requests: readonly EtcdRequest[]): ReadonlyMap<string, KeyFacts> {
   const keys = new Map<string, KeyFacts>();
   const factsOf = (key: string): KeyFacts =>
-    getOrCreate(keys, key, () => ({
+    keys.getOrInsertComputed(key, () => ({
       values: new Map([[0, null]]),
       firstPut: Infinity,
       lastPut: -Infinity,

@@ -2,7 +2,6 @@
  * Reads the text format of the isolation checkers Plume and PolySI, in which each line is `r(key,value,session,txn)` or
  * `w(key,value,session,txn)`. Every key starts at 0, and the transaction ID -1 marks an operation that was aborted.
  */
-import { getOrCreate } from '../../../base/get-or-create.ts';
 import { exactNumber } from '../../exact-numbers.ts';
 import type { RecordSink } from '../../formats/record-sink.ts';
 import { type Access, type SessionTxn, recordSessions } from './sessions.ts';
@@ -46,7 +45,7 @@ export class PlumeReader {
     // The format does not say which aborted writes belong together, so each is a transaction by itself.
     const id = committed ? `${session},${txn}` : `line ${line}`;
     const createTxn = () => ({ session, committed, accesses: [], text, line });
-    getOrCreate(this.#txns, id, createTxn).accesses.push([f as 'r' | 'w', key, value]);
+    this.#txns.getOrInsertComputed(id, createTxn).accesses.push([f as 'r' | 'w', key, value]);
   }
 
   finish(): void {

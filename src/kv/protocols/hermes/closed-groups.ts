@@ -2,7 +2,6 @@
  * Remembers every group that a node has closed, so that a late GROUP_INV cannot lock its keys again (G-4). A coordinator
  * numbers its groups consecutively, so they form a few ranges.
  */
-import { getOrCreate } from '../../../base/get-or-create.ts';
 import { MAX_NODES } from '../../../base/node-name.ts';
 import type { GroupId } from './group-messages.ts';
 import { type Ts, ownerOf } from './timestamp.ts';
@@ -21,7 +20,7 @@ export function isClosed(closed: ClosedGroups, { ts, serial }: GroupId): boolean
 }
 
 export function markClosed(closed: ClosedGroups, { ts, serial }: GroupId): void {
-  const ranges = getOrCreate(closed, identifyCoordinator(ts), () => []);
+  const ranges = closed.getOrInsertComputed(identifyCoordinator(ts), () => []);
   let at = ranges.findLastIndex(({ first }) => first <= serial);
   if (at < 0 || (ranges[at] as SerialRange).last < serial - 1)
     ranges.splice(++at, 0, { first: serial, last: serial });

@@ -5,7 +5,6 @@
  * Violations that are evident from a single event are stored in `broken` and reported by `invariants.ts`.
  */
 import type { Bytes, Key, NodeId, NodeRef } from '../../../base/operation.ts';
-import { getOrCreate } from '../../../base/get-or-create.ts';
 import { plainGhost } from '../ghosts.ts';
 import type { ProtocolEvent } from '../machine.ts';
 import type { View } from '../membership.ts';
@@ -482,7 +481,7 @@ function markFailed(g: HermesGhost, name: Key, update: GhostUpdate): void {
 }
 
 function getGhostKey(g: HermesGhost, event: ProtocolEvent): GhostKey {
-  return getOrCreate(g.keys, event.key as Key, newGhostKey);
+  return g.keys.getOrInsertComputed(event.key as Key, newGhostKey);
 }
 
 function newGhostKey(): GhostKey {

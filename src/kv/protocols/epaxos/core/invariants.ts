@@ -1,5 +1,4 @@
 /** The two invariants of the commit protocol, which are checked against the recent commits of each key. */
-import { getOrCreate } from '../../../../base/get-or-create.ts';
 import type { Key, NodeId } from '../../../../base/operation.ts';
 import { canonicalText } from '../../../codec/canonical.ts';
 import { plainGhost } from '../../ghosts.ts';
@@ -34,7 +33,7 @@ export const CORE_GHOST: Ghost<CoreGhost> = plainGhost<CoreGhost>(
 );
 
 function addCommit(ghost: CoreGhost, key: Key, commit: CommitDetail): void {
-  const commits = getOrCreate(ghost.commits, key, () => new Map<string, CommitDetail>());
+  const commits = ghost.commits.getOrInsertComputed(key, () => new Map<string, CommitDetail>());
   const { id, value } = commit;
   const name = formatId(id);
   const earlier = commits.get(name);
