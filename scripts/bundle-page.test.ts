@@ -25,7 +25,7 @@ test.each([
 });
 
 test('accepts code that only resembles Node APIs, and substitutes Buffer', async () => {
-  const source = `const at = { process: 1 }; globalThis.x = [at.process, Buffer.from('a')];`;
+  const source = `globalThis.x = [globalThis.at.process, Buffer.from('a')];`;
   expect((await bundle(entry(source))).code).toContain('process');
 });
 

@@ -32,7 +32,7 @@ const LIBRARY_GROUPS = [
   /^src\/extensions\//,
   /\/live-view\.tsx$/,
   /^targets\/url\/(http|s3)\.ts$/,
-  /^node_modules\/(cli-truncate|listr2|log-update)\//,
+  /^node_modules\/(cli-truncate|listr2)\//,
   /^src\/web\/server\//,
 ];
 
