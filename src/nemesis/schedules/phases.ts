@@ -1,5 +1,6 @@
 /** Divides the time of a run among its phases: the handovers, the episodes and the disk steps. */
 import type { Random } from '../../base/random.ts';
+import { REJOIN_NS } from '../constraints.ts';
 import type { Fault, FaultKind, Schedule } from '../fault.ts';
 import type { FaultChoice } from '../nemesis.ts';
 import type { EpisodeOptions } from './episode-options.ts';
@@ -81,7 +82,8 @@ function shareLimit(limitNs: number, usualNs: number, phases: Phases): number {
   const { handovers, episodes, system } = phases;
   if (handovers === undefined || episodes === undefined) return 0;
   const spareNs = EPISODES_SHARE * (limitNs - Math.max(usualNs, expectRoundNs(handovers)));
-  const reservedNs = RESERVED_FAILOVERS * episodes.reserved.length * system.failoverNs;
+  const rejoinNs = system.needsRejoinTime && episodes.reserved.length > 0 ? REJOIN_NS : 0;
+  const reservedNs = RESERVED_FAILOVERS * episodes.reserved.length * system.failoverNs + rejoinNs;
   const sharedNs = spareNs < MIN_EPISODE_FAILOVERS * system.failoverNs ? 0 : spareNs;
   return Math.round(Math.max(sharedNs, Math.min(reservedNs, limitNs / 2)));
 }

@@ -54,8 +54,9 @@ export function selectFaults(
     words === undefined && services?.kubernetes ? { ...choice, asked: false } : choice,
   );
   const skipped = words === undefined ? listUnsupportedDefaults(context, defaults) : [];
-  // The user's own nodes may not come back from a crash of all, and a user who names only partitions expects no crash.
-  const mayCrashAll = ownsNodes(context) && named.some(({ kind }) => kind === 'kill');
+  // The user's own nodes may not come back from a crash of all, and a user who has not named a bare kill expects none.
+  const mayCrashAll =
+    ownsNodes(context) && named.some(({ kind, shapesNamed }) => kind === 'kill' && !shapesNamed);
   const mayAdd = ({ kind, shape }: Pick<Fault, 'kind' | 'shape'>): boolean =>
     mayCrashAll || KINDS[kind].needsDurability?.(shape, false) !== true;
   const choices = named.flatMap((choice): FaultChoice | [] => {

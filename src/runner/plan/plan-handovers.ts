@@ -6,6 +6,7 @@ import {
   seesDiskWrites,
 } from '../../base/deployment-facts.ts';
 import type { NodeName } from '../../base/operation.ts';
+import { killsNodes, REJOIN_NS } from '../../nemesis/constraints.ts';
 import { listDataNodes, type NodeGroups } from '../../nemesis/groups.ts';
 import { type FaultKind, findFaultCaveat } from '../../nemesis/kinds.ts';
 import { allowsShape } from '../../nemesis/nemesis.ts';
@@ -17,6 +18,7 @@ import {
 import type { FaultSet } from './fault-set.ts';
 import type { NemesisWords } from './nemesis-words.ts';
 import {
+  declaresDurability,
   dependsOnMembers,
   type FaultPlanning,
   findMode,
@@ -59,7 +61,8 @@ export function planHandovers(
   // The handovers choose their own shapes, so they leave a kind to the episodes if the user has chosen its shapes.
   const isBare = (name: FaultKind): boolean =>
     faults.usable.some(({ kind, shapesNamed }) => kind === name && !shapesNamed);
-  const has = (kind: FaultKind): boolean => faults.hasDefaults || isBare(kind);
+  const has = (name: FaultKind): boolean =>
+    faults.usable.some(({ kind }) => kind === name) ? isBare(name) : faults.hasDefaults;
   const hasLeases = isThirdParty(subject.target) && !isSimulated(context);
   const canDelay = (capabilities['link:delay'] ?? capabilities.link) === true;
   const losesUnsynced = has('disk') && !isThirdParty(subject.target) && capabilities.disk === true;
@@ -70,7 +73,12 @@ export function planHandovers(
   const failoverMs = planTimeUnit(request, context);
   const rounds = hasLeases && failoverMs <= FAST_FAILOVER_MS ? 2 : 1;
   const kinds = listHandoverKinds(data).filter(isBare);
-  const shortage = findShortage(request, context, faults.usable.length - kinds.length);
+  const others = faults.usable.filter(({ kind }) => !kinds.includes(kind));
+  const awaitsRejoin =
+    data === undefined &&
+    !declaresDurability(request.mode, context) &&
+    others.some(({ kind, shapes }) => shapes.some((shape) => killsNodes({ kind, shape })));
+  const shortage = findShortage(request, context, others.length, awaitsRejoin);
   if (shortage !== undefined) return shortage;
   return {
     kinds,
@@ -121,6 +129,7 @@ function findShortage(
   request: PlanRequest,
   context: PlanContext,
   others: number,
+  awaitsRejoin: boolean,
 ): string | undefined {
   const { timeLimitS, ops = MIN_OPS_FOR_BOTH, mode } = request;
   if (others === 0) return undefined;
@@ -130,7 +139,10 @@ function findShortage(
       : undefined;
   // A fragile system settles before each fault.
   const failovers = others * (dependsOnMembers(mode, context) ? 2 : 0.5);
-  const isShort = timeLimitS * 1000 < failovers * planTimeUnit(request, context);
+  const failoverMs = planTimeUnit(request, context);
+  // The episodes get at most half of the time, and a kill may first wait for the nodes to copy the data.
+  const rejoinMs = awaitsRejoin ? 2 * (REJOIN_NS / 1e6 + others * failoverMs) : 0;
+  const isShort = timeLimitS * 1000 < failovers * failoverMs + rejoinMs;
   return isShort ? 'beside the other faults, they need a longer --time-limit' : undefined;
 }
 

@@ -174,3 +174,20 @@ test.each(['all', 'fitted', 'sweep', 'combined'])(
     }
   },
 );
+
+test.each([
+  ['kill:one,partition', 'kill:all|partition:restart'],
+  ['member:join,partition,pause,kill,disconnect,messages', 'member:(?!join)'],
+])('--nemesis %s has no other shape of the kind whose shapes it names', async (word, others) => {
+  const plans = await planSeeds({ ...ETCD, nemesis: [word], timeLimitS: 120 });
+  expect(listShapes(plans.flatMap(({ faults }) => faults)).join()).not.toMatch(new RegExp(others));
+});
+
+test.each([4, 10, 14, 20, 30])(
+  'a named kill fits into %i s, although it waits for the nodes to copy their data',
+  async (timeLimitS) => {
+    const flags = { ...ETCD, nemesis: ['partition,kill:one'], failoverS: 1, timeLimitS };
+    for (const { faults } of await planSeeds(flags, { survives: undefined }))
+      expect(listKinds(faults)).toEqual(['kill', 'partition']);
+  },
+);
