@@ -117,11 +117,11 @@ test('a request to a node that is down starts an outage if a client of another n
   expect(outageMs(events, [record('pause', ['n1'])])).toBe(5000);
 });
 
-test('a rolling kill excuses the requests to one node, but not to two', () => {
+test('in a stall, a rolling kill excuses the requests to one node, but not to two', () => {
   const kill = record('kill', nodes);
   const faults = [{ ...kill, fault: { ...kill.fault, shape: 'rolling' } }];
   const between = (...operations: Parameters<typeof history>) =>
-    outageMs(history([0, 1, undefined, ON_N2], ...operations, [8, 9]), faults);
+    stallMs(history([0, 1, undefined, ON_N2], ...operations, [8, 9]), faults);
   expect(between()).toBeUndefined();
   expect(between([3, 4, 'timeout'])).toBeUndefined();
   expect(between([3, 4, 'timeout'], [5, 6, 'timeout', ON_N2])).toBe(4000);

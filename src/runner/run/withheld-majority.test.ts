@@ -47,7 +47,6 @@ test.each([
   ['an isolation with a pause', THREE, [isolate(['n1'], THREE), record('pause', ['n1'])]],
   ['a removal', THREE, [record('member', ['n1'], [2, 7], { shape: 'leave' })]],
   ['a join', THREE, [record('member', ['n4'], [2, 7], { shape: 'join' })]],
-  ['a rolling kill', THREE, [record('kill', THREE, [2, 7], { shape: 'rolling' })]],
   ['a rollout', THREE, [record('rollout', THREE, [2, 7], { shape: 'all' })]],
   ['a delay', THREE, [record('link', [], [2, 7], { links: cut(['n1'], THREE.slice(1)) })]],
   ['a fault that never started', THREE, [{ ...record('kill', THREE), startNs: undefined }]],
@@ -65,11 +64,7 @@ test.each([
   ['a kill in a partition', THREE, [isolate(['n1'], THREE, [0, 20]), record('kill', ['n2'])]],
   ['a kill in a removal', THREE, [record('member', ['n1'], [0, 20]), record('kill', ['n2'])]],
   ['a kill in a join', THREE, [record('member', ['n4'], [0, 20]), record('kill', ['n2'])]],
-  [
-    'a pause in a rolling kill',
-    THREE,
-    [record('kill', THREE, [0, 20], { shape: 'rolling' }), record('pause', ['n2'])],
-  ],
+  ['a rolling kill', THREE, [record('kill', THREE, [2, 7], { shape: 'rolling' })]],
   [
     'a move without updates',
     THREE,

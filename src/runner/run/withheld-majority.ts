@@ -99,6 +99,8 @@ function findMajority(
 ): readonly NodeName[] {
   // A new leader may be unable to serve reads until it gets an update, and a dependency behind the relay has no node.
   if (active.some(({ fault }) => fault.handover?.updates === 0 || isRelayOutage(fault))) return [];
+  // A rolling kill may proceed as soon as a node accepts clients, which can be long before the election that it needs.
+  if (active.some(({ fault }) => isRolling(fault))) return [];
   const members = quorums.flatMap(({ nodes }) => nodes);
   const stopped = active.flatMap(listStopped);
   const running = members.filter((node) => !stopped.includes(node));
@@ -113,11 +115,7 @@ function findMajority(
   // A node that is being added may already count towards the size of the cluster.
   const added = new Set(stopped.filter((node) => !members.includes(node))).size;
   const hasQuorum = (side: readonly NodeName[], { nodes, size }: Quorum): boolean => {
-    // The record of a rolling kill does not say which node is down at what time.
-    const rolling = active.filter(
-      (record) => isRolling(record.fault) && record.nodes.some((node) => nodes.includes(node)),
-    );
-    const count = nodes.filter((node) => side.includes(node)).length - rolling.length;
+    const count = nodes.filter((node) => side.includes(node)).length;
     return count >= (added > 0 ? Math.floor((nodes.length + added) / 2) + 1 : size);
   };
   const isReachable = (side: readonly NodeName[]): boolean =>
