@@ -126,6 +126,16 @@ test('rolls to the next node once the previous one has recovered, and ends with 
   expect(at.log).toHaveLength(length);
 });
 
+test('a roll leaves the restarted node its gap before it kills the next', () => {
+  const { at, inject, undo } = lab();
+  inject({ ...kill(5, NAMES, 1), shape: 'rolling', params: { gapMs: 5000 } });
+  at.pass(5000);
+  expect(at.log).toEqual(['kill n1', 'start n1']);
+  at.pass(500);
+  expect(at.log[2]).toBe('kill n2');
+  undo(5);
+});
+
 test('leaves no node down when a roll is healed at any moment, even mid-kill', () => {
   for (let ms = 0; ms < 620; ms++) {
     const { at, inject, undo } = lab();

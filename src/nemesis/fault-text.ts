@@ -129,6 +129,7 @@ function formatParams(params: Fault['params']): string {
     trapped: () => '',
     defaults: (x) => (x === 1 ? '(restart without the knobs)' : ''),
     watchMs: () => '',
+    gapMs: (x) => `with gaps of ${x} ms`,
     leaderLast: () => '(leader last)',
     outage: () => '(long outage)',
     byType: (x) => (x === 1 ? 'by type' : ''),

@@ -149,6 +149,9 @@ class RollingKill {
     this.#markIdle();
     while (!this.#stopped && !(yield* this.#hasData(node)))
       yield* this.#site.sleep(POLL_INTERVAL_MS);
+    const { gapMs = 0 } = active.fault.params;
+    for (let waitedMs = 0; waitedMs < gapMs && !this.#stopped; waitedMs += POLL_INTERVAL_MS)
+      yield* this.#site.sleep(POLL_INTERVAL_MS);
   }
 
   *#hasData(node: NodeName): Work<boolean> {

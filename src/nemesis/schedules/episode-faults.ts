@@ -1,6 +1,6 @@
 /** Draws the nodes, the parameters and the length of one fault of an episode. */
 import type { Random } from '../../base/random.ts';
-import { isRolling, killsNodes } from '../constraints.ts';
+import { isRolling, killsNodes, REJOIN_NS } from '../constraints.ts';
 import type { Fault } from '../fault.ts';
 import { getSelector, KINDS } from '../kinds.ts';
 import type { Selection } from '../selection.ts';
@@ -41,6 +41,9 @@ export function drawFault(
     }),
     ...(KINDS[kind].usesRandomness && { seed: random.next() }),
     ...(survivors !== undefined && durable && { survivors: 0 }),
+    // A third-party node may accept clients before it has voted or copied the data.
+    ...(shape === 'rolling' &&
+      external && { gapMs: Math.round(Math.max(failoverNs, durable ? 0 : REJOIN_NS) / 1e6) }),
     ...(atOnce !== undefined && mustTakeEffect && { atOnce: 1 }),
   };
   const fault = { ...drawn, id: 0, kind, shape, atNs: 0, forNs: 0, params };

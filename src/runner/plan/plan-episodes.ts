@@ -61,7 +61,7 @@ export function planEpisodes(
   const omittedActions = listOmittedActions(request, planning, faults, handovers, hasOtherGroups);
   const hasMembers = faults.usable.some(({ kind }) => kind === 'member');
   const addsMembers = handovers && faults.hasDefaults && !hasMembers && !omittedActions['member'];
-  const choices = [...faults.usable, ...(addsMembers ? parseNemesis(['member']) : [])]
+  const choices = [...faults.usable, ...(addsMembers ? listMemberChanges(omittedActions) : [])]
     .filter(({ kind, shapesNamed }) => shapesNamed || omittedActions[kind] === undefined)
     .flatMap((choice) =>
       isFragile && !drawsAllKinds(preset) ? restrict(choice, handovers) : choice,
@@ -123,6 +123,14 @@ export function planEpisodes(
   const isBrief = isFragile && !hasOtherGroups;
   const episodes = { choices, needsAll: !drawsAllKinds(preset), reserved, isBrief };
   return { system, episodes, omittedActions, obstacle: undefined };
+}
+
+/** A replacement kills its node, so it needs a run whose episodes may kill. */
+function listMemberChanges(omittedActions: Readonly<Record<string, string>>): FaultChoice[] {
+  return parseNemesis(['member']).map((choice) => ({
+    ...choice,
+    shapes: choice.shapes.filter((shape) => shape !== 'replace' || !('kill' in omittedActions)),
+  }));
 }
 
 /** A fragile system is slow to settle, so it does not repeat the faults of links that have accompanied its handovers. */

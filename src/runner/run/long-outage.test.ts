@@ -122,8 +122,9 @@ test('in a stall, a rolling kill excuses the requests to one node, but not to tw
   const faults = [{ ...kill, fault: { ...kill.fault, shape: 'rolling' } }];
   const between = (...operations: Parameters<typeof history>) =>
     stallMs(history([0, 1, undefined, ON_N2], ...operations, [8, 9]), faults);
-  expect(between()).toBeUndefined();
-  expect(between([3, 4, 'timeout'])).toBeUndefined();
+  // The served updates alone wait for a second each.
+  expect(between()).toBe(1000);
+  expect(between([3, 4, 'timeout'])).toBe(1000);
   expect(between([3, 4, 'timeout'], [5, 6, 'timeout', ON_N2])).toBe(4000);
 });
 
