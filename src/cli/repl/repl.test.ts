@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { createServer, type Server } from 'node:net';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
+import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
 import { Rpc } from '../../cluster/control/rpc.ts';
@@ -44,8 +45,8 @@ function describe(op: string): unknown {
   return { name: 'lab', target: { kind: targetKind, path: './mine.ts', name: 'other' }, nodes };
 }
 
-function bulk(text: string): string {
-  return `$${text.length}\r\n${text}\r\n`;
+function bulk(value: string): string {
+  return `$${value.length}\r\n${value}\r\n`;
 }
 
 function listen(path: string, onSocket: Parameters<typeof createServer>[1]): Promise<Server> {
@@ -85,7 +86,7 @@ test('prints replies but no prompt for piped input', async () => {
     understood: true,
     lines: [{ line: 'r k', reply: 'here' }, { line: 'connect n2' }],
   });
-  expect((output.read() as Buffer).toString()).toMatch(/^"here"\n\(n2 is unreachable: .*\)\n$/);
+  expect(await text(output.end())).toMatch(/^"here"\n\(n2 is unreachable: .*\)\n$/);
 });
 
 test('prints nothing with --json', async () => {
