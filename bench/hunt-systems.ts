@@ -50,9 +50,10 @@ const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     args: ['--target', 'nats'],
     budget: '8m',
     bugs: [/^nonlinearizable-updates: lost update$/],
-    // docs/reference/targets.md lists these defects. A log whose replicas diverge has the last five signatures at once.
+    // docs/reference/targets.md and docs/reports/nats-rejected-write.md describe these defects.
+    // A log whose replicas diverge has the last six signatures at once.
     others:
-      /^(?:nonlinearizable-updates|monotonic-reads|lost|lost-write|duplicate|inconsistent-offsets|int-poll-skip)$/,
+      /^(?:nonlinearizable-updates|monotonic-reads|unexpected|lost|lost-write|duplicate|inconsistent-offsets|(?:int-)?poll-skip)$/,
   },
   patroni: {
     args: ['--compose', flags.patroni, '--address', 'postgres://postgres@haproxy/postgres'],
