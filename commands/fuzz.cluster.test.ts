@@ -123,8 +123,7 @@ describe('a run', () => {
       '--seed',
       '5',
     );
-    const notes = ['--nemesis kill:one selects the classic schedule, which has no handovers'];
-    expect(run).toMatchObject({ code: 0, valid: true, notes });
+    expect(run).toMatchObject({ code: 0, valid: true, notes: [] });
     const [kills] = run.faultKinds;
     expect(kills).toMatchObject({ kind: 'kill', unrecovered: 0 });
     expect(kills?.bitten).toBe(kills?.begun);

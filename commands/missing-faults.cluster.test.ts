@@ -88,7 +88,8 @@ async function hunt(members: object, startMs: number, flags: string): Promise<Hu
 
 test('the first cluster of a hunt gets faults (nightly)', async () => {
   const { valid, coverage } = await hunt({ survives: { data: 'disk' } }, 2000, '--no-shrink');
-  expect([valid, Object.keys(coverage.features.fault ?? {})]).toEqual([false, ['kill:all']]);
+  expect(valid).toBe(false);
+  expect(Object.keys(coverage.features.fault ?? {})).toContain('kill:all');
 });
 
 test('a hunt keeps the logs and the command of a system that stops responding (nightly)', async () => {

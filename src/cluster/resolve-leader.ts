@@ -14,6 +14,8 @@ type Supervisor = Pick<SupervisorClient, 'call'>;
 /** The previous fault may have left an election in progress, or a former leader that has not stepped down yet. */
 const ELECTION_WAIT_MS = 5_000;
 const POLL_MS = 250;
+/** A target's `leader` may wait for an election, but one that never responds must not block the schedule. */
+const RESPONSE_WAIT_MS = 15_000;
 
 /**
  * Replaces `leader` in a fault with the current leader (see `withLeader`). Other faults are returned unchanged. Rejects
@@ -29,7 +31,8 @@ export async function resolveLeader(
   const isProject = infos[0]?.service !== undefined;
   const { layout } = isProject ? await supervisor.call('describe', {}) : {};
   if (layout === undefined) {
-    const leader = await target.leader?.(infos);
+    const timeout = sleep(RESPONSE_WAIT_MS, undefined, { ref: false });
+    const leader = await Promise.race([target.leader?.(infos), timeout]);
     if (leader === undefined) throw new Error('no node reports a leader');
     return withLeader(
       fault,

@@ -97,6 +97,10 @@ export function aimAtGroups(
   endpoints: readonly NodeName[],
 ): Fault[] {
   const groups = listAimedGroups(layout);
+  // The clients have no connections to reset in the other groups.
+  const fronts = groups.filter((group) =>
+    group.some((node) => (layout.application ?? endpoints).includes(node)),
+  );
   const counts = new Map(groups.map((group) => [group, 0]));
   const rank = (group: NodeName[]): number =>
     (counts.get(group) ?? 0) / group.length -
@@ -106,7 +110,8 @@ export function aimAtGroups(
     // The leader and its group are known only when the fault starts.
     if (fault.nodes === 'leader') return fault;
     const source = random.split(`${fault.kind} ${i + 1}`);
-    const order = source.shuffle(groups).toSorted((a, b) => rank(a) - rank(b));
+    const candidates = fault.shape === 'clients' && fronts.length > 0 ? fronts : groups;
+    const order = source.shuffle(candidates).toSorted((a, b) => rank(a) - rank(b));
     const moves = order.map((group) => moveFault(source, fault, group, layout));
     const index = Math.max(
       0,

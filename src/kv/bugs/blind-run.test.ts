@@ -25,7 +25,7 @@ test.each(PROTOCOL_NAMES)('a plain run of %s passes', { timeout: 300_000 }, asyn
   }
 });
 
-/** The bounds are below the measured rates by the noise of this sample, and far above those of the classic schedule. */
+/** The bounds are below the measured rates by the noise of this sample. */
 test('a plain run finds most injectable bugs', { timeout: 1_800_000 }, async () => {
   const runs: (BlindBug & { isFound: boolean })[] = [];
   for (const bug of listBlindBugs().filter(({ group }) => group === 'core'))

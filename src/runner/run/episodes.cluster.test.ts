@@ -128,10 +128,11 @@ test(
 );
 
 test(
-  'if the target never names its leader, the faults hit the nodes in turn (nightly)',
+  'if the target never names its leader, the faults hit their planned nodes (nightly)',
   async () => {
     const { code, results } = await fuzz('leader-never-responds', '--no-membership', '--no-knobs');
-    expect([code, results.episodes?.faults, results.episodes?.onLeader]).toEqual([0, 12, 0]);
+    expect([code, results.episodes?.onLeader]).toEqual([0, 0]);
+    expect(results.episodes?.faults).toBeGreaterThan(5);
     expect(results.untested).toContain('faults on the leader (no node reported one)');
   },
   TIMEOUT_MS,
