@@ -1,9 +1,10 @@
 /** Implements `npm run docs`, which regenerates the generated parts of the documentation. */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { Config, settings } from '@oclif/core';
+import { Config } from '@oclif/core';
 import { listBugs } from '../../src/kv/bugs/bug-list.ts';
 import { findBugExamples } from '../../src/kv/bugs/bug-examples.ts';
 import type { DetectionResults } from '../../src/kv/bugs/detect-bug.ts';
+import { configureSourceLoading } from '../source-loading.ts';
 import { renderBugTable } from './bugs-page.ts';
 import { builtInWorkloads, PAGES_WITH_TABLES, withTables } from './checks-page.ts';
 import { commandsPage } from './commands-page.ts';
@@ -16,15 +17,7 @@ import { PICTURES } from './pictures/pictures.ts';
 
 /** Loads the commands from source, so that no build is needed. */
 export async function sourceConfig(): Promise<Config> {
-  const pjson = JSON.parse(readFileSync(`${ROOT}package.json`, 'utf8'));
-  settings.enableAutoTranspile = false;
-  pjson.oclif.commands = {
-    strategy: 'pattern',
-    target: './commands',
-    globPatterns: ['**/*.ts', '!**/*.test.ts'],
-  };
-  pjson.oclif.helpClass = './src/cli/help.ts';
-  return Config.load({ root: ROOT, pjson, ignoreManifest: true });
+  return Config.load(configureSourceLoading());
 }
 
 /** Returns an example file with the imports that a user's project would have. */

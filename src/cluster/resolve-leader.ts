@@ -1,6 +1,7 @@
 /** Resolves the leader for faults that target it, at the time of injection. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeName } from '../base/operation.ts';
+import { withTimeout } from '../base/timers.ts';
 import { withLeader } from '../nemesis/engine.ts';
 import type { Fault } from '../nemesis/fault.ts';
 import type { NodeGroups } from '../nemesis/groups.ts';
@@ -31,9 +32,10 @@ export async function resolveLeader(
   const isProject = infos[0]?.service !== undefined;
   const { layout } = isProject ? await supervisor.call('describe', {}) : {};
   if (layout === undefined) {
-    const timeout = sleep(RESPONSE_WAIT_MS, undefined, { ref: false });
-    const leader = await Promise.race([target.leader?.(infos), timeout]);
-    if (leader === undefined) throw new Error('no node reports a leader');
+    const createError = (): Error => new Error('no node reports a leader');
+    const response = Promise.resolve(target.leader?.(infos));
+    const leader = await withTimeout(RESPONSE_WAIT_MS, response, createError);
+    if (leader === undefined) throw createError();
     return withLeader(
       fault,
       leader,

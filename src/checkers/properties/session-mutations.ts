@@ -88,7 +88,5 @@ function firstEligibleReads(
 type Known = Map<number, Map<KeyName, number>>;
 
 function addKnown(known: Known, session: number, key: KeyName, seq = 0): void {
-  known
-    .getOrInsertComputed(session, () => new Map<KeyName, number>())
-    .getOrInsertComputed(key, () => seq);
+  known.getOrInsertComputed(session, () => new Map<KeyName, number>()).getOrInsert(key, seq);
 }

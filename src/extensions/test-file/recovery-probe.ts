@@ -93,7 +93,7 @@ export class RecoveryProbe {
     const key = invocation.key as number;
     if (!isBeforeFaults && event === invocation) this.#freshKeys.set(key, null);
     // A concurrent call of another action may have created what this one needs.
-    const isFresh = this.#freshKeys.getOrInsertComputed(key, () => f) === f;
+    const isFresh = this.#freshKeys.getOrInsert(key, f) === f;
     if (isFresh && event.type === 'ok') this.#inputs.getOrInsertComputed(f, () => []).push(value);
     if (!isFresh || event !== invocation) this.#freshKeys.set(key, null);
     if (isBeforeFaults && event.type === 'ok' && this.#options.areInstances && !this.#isCounted)

@@ -24,7 +24,7 @@ export class SharedSession {
   take(key: number, header: string): void {
     if (this.#shared?.length === 0) return;
     const cookies = header.split('; ').filter(Boolean);
-    const first = this.#first.getOrInsertComputed(key, () => cookies);
+    const first = this.#first.getOrInsert(key, cookies);
     const names = cookies.filter((each) => first.includes(each)).map(getName);
     this.#shared = (this.#shared ?? names).filter((name) => names.includes(name));
   }

@@ -72,6 +72,7 @@ function reopen(accepted: Socket, options: SocketConstructorOpts): Socket {
   const handle = internals._handle;
   if (handle?.fd === undefined || accepted.pending) return accepted;
   internals._handle = null;
+  // Node accepts the handle of any socket, but its types list only a `BoundSocket`.
   const socket = new Socket({ ...options, handle: handle as unknown as BoundSocket });
   return socket.on('close', () => accepted.destroy());
 }

@@ -195,7 +195,7 @@ export class TrapRunner {
     armed.awaitRecurrence();
     await this.#waitUnderLoad(() => armed.hasRecurred || services.exits > exits, RECURRENCE_MS);
     if (!armed.hasRecurred) await this.#confirmRecovery();
-    if (this.#instances.getOrInsertComputed(nameGroup(service), () => service) === service)
+    if (this.#instances.getOrInsert(nameGroup(service), service) === service)
       this.#repetitions.set(name, (this.#repetitions.get(name) ?? 0) + 1);
     // A service that exits at a reset cannot accumulate leaks.
     if (services.exits > exits) this.#repetitions.set(name, REPETITIONS);

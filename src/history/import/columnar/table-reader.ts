@@ -176,7 +176,7 @@ export class TableReader extends LineReader {
       entries.every((entry) => (isPlain(entry) || isUnset(entry)) && !statesCondition(...entry)) &&
       this.#firstFields.getOrInsertComputed(`${String(f)} ${type === 'invoke'}`, () => text) ===
         text &&
-      this.#firstFields.getOrInsertComputed(`${type === 'invoke'}`, () => incidental) === incidental
+      this.#firstFields.getOrInsert(`${type === 'invoke'}`, incidental) === incidental
     );
   }
 

@@ -50,7 +50,7 @@ export function* inTimeOrder(
       ends ? elapsedBetween(origin, ends) : Number.NaN,
     ),
     process: Int32Array.from(operations, ({ invoke }) =>
-      processes.getOrInsertComputed(invoke['process'], () => processes.size),
+      processes.getOrInsert(invoke['process'], processes.size),
     ),
   };
   const overlapping = orderByTime(times);
