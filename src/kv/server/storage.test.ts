@@ -306,14 +306,28 @@ describe('a fuzzy checkpoint', () => {
 
   test('replaces the log only with every record that its slices may reflect', async () => {
     let beforeFlush: string[] = [];
-    const records = await compact((storage, slice) => {
-      storage.append(Buffer.from(`change ${slice}`));
-      if (slice < 3) return storage.flush();
+    let isWriting = (): boolean => false;
+    // A write that is still in progress at the last slice would take the last change with it.
+    const openFile: OpenFile = async (path, isNew) => {
+      const file = await openLogFile(path, isNew);
+      const write: LogFile['write'] = async (bytes, at) => {
+        if (isNew) await expect.poll(() => isWriting()).toBe(false);
+        await file.write(bytes, at);
+      };
+      return { ...file, write };
+    };
+    const onSlice = (storage: Storage, slice: number): void => {
+      const lsn = storage.append(Buffer.from(`change ${slice}`));
+      if (slice < 3) {
+        isWriting = () => storage.durableLsn < lsn;
+        return storage.flush();
+      }
       setTimeout(() => {
         beforeFlush = readLog(readFileSync(log())).records.map(String);
         storage.flush();
       }, 200);
-    });
+    };
+    const records = await compact(onSlice, { openFile });
     expect(beforeFlush[0]).toBe('old');
     expect(records.join()).toBe('slice 1,slice 2,slice 3,state,change 1,change 2,change 3');
   });
