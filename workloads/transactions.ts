@@ -12,6 +12,8 @@ interface State<S> {
   /** The keys seen so far, in order. The last few are still in use. */
   readonly seenKeys: number[];
   readonly inUse: number;
+  /** Whether the final reads include the keys that the run chose by itself, which those of older plans do not. */
+  readonly readsAllKeys: boolean;
 }
 
 /** Elle's names for the micro-operations. */
@@ -27,12 +29,14 @@ export function transactional<S>(single: Workload<S>): Workload<State<S>> {
   return {
     ...sharedFields,
     transactions: true,
+    revision: 1,
 
     init: (options) => ({
       single: single.init(options),
       maxLength: options.txnLength ?? 0,
       seenKeys: [],
       inUse: options.keys,
+      readsAllKeys: options.revision !== undefined,
     }),
 
     next(state, at) {
@@ -50,9 +54,10 @@ export function transactional<S>(single: Workload<S>): Workload<State<S>> {
       return { f: 'txn', key: at.key, value: microOps };
     },
 
-    final(state) {
+    final(state, keys) {
       if (state.maxLength === 0) return undefined;
-      return [...new Set(state.seenKeys)].map((key): Op => ({
+      const all = state.readsAllKeys ? [...state.seenKeys, ...keys] : state.seenKeys;
+      return [...new Set(all)].map((key): Op => ({
         f: 'txn',
         key,
         value: [['r', key, null]],

@@ -28,6 +28,7 @@ import { type Estimate, type Pacing, planBursts } from './pacing.ts';
 import { Races } from './races.ts';
 import { type WorkerPool, Worker } from './worker.ts';
 import type { Workload } from './workload.ts';
+import type { WriteOnceKeys } from './write-once.ts';
 import { StalledCalls } from './stalled-calls.ts';
 import { Surge } from './surge.ts';
 import { type Classify, createClassifier } from './updates.ts';
@@ -39,6 +40,7 @@ export interface ClientPoolOptions<S = unknown> {
   readonly workload: Workload<S>;
   readonly state: S;
   readonly keys: KeyPool;
+  readonly writeOnce?: WriteOnceKeys | undefined;
   /** The number of keys in use at a time. */
   readonly slots: number;
   /** The number of clients. Client w connects to node w mod n and starts as process w. */
@@ -249,6 +251,13 @@ export class ClientPool<S = unknown> implements WorkerPool {
     const op = this.#generate(worker, keys.at(slot));
     const redraws = typeof op === 'object' && this.pacer.redraws?.(op) === true;
     return redraws ? this.#generate(worker, op.key) : op;
+  }
+
+  /** The contenders of a race must all update its key. */
+  redirect(op: Op): Op {
+    const { writeOnce, operations } = this.#options;
+    if (operations !== undefined || this.#races?.active === true) return op;
+    return writeOnce?.redirect(op) ?? op;
   }
 
   invoked(worker: Worker, op: Op): HistoryEvent {

@@ -28,6 +28,8 @@ export interface WorkerPool {
   readonly pacer: WorkerPacer;
   /** Returns the worker's next operation, if any remain. */
   next(worker: Worker): Op | 'wait' | 'done';
+  /** Returns the operation to invoke in place of the chosen one. */
+  redirect(op: Op): Op;
   invoked(worker: Worker, op: Op): HistoryEvent;
   completed(invocation: HistoryEvent, outcome: Outcome): void;
   /** Called when a worker has finished. */
@@ -119,7 +121,8 @@ export class Worker {
   }
 
   /** Invokes an operation on an idle worker. If none was due, the worker skips a later one to keep the run's pace. */
-  submit(op: Op): void {
+  submit(chosen: Op): void {
+    const op = this.#pool.redirect(chosen);
     this.due -= 1;
     this.busy = true;
     const connectCount = this.#connectCount;

@@ -24,6 +24,7 @@ import { planFinalPhases, planInitialCheck } from './plan-phases.ts';
 import { type PlanRequest, withoutSecrets } from './plan-request.ts';
 import { addFinalTour } from './plan-tour.ts';
 import { checkNeeds, planMix, planStoreWide, planWorkload } from './plan-workload.ts';
+import { addWriteOnceKeys } from './plan-write-once.ts';
 import { isSimulated } from '../../base/deployment-facts.ts';
 
 /** Builds the plan of one run. Throws a `UserError` for an invalid request. */
@@ -122,7 +123,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     (inner, each) => each.amendPlan?.(inner, request, context) ?? inner,
     plan,
   );
-  return Object.freeze(addFinalTour(amended, nemesis.handovers, context));
+  return Object.freeze(addFinalTour(addWriteOnceKeys(amended), nemesis.handovers, context));
 }
 
 function planMaxOutage(

@@ -185,6 +185,8 @@ export interface Plan {
   /** If set, the load ends with the faults once it has this many operations. */
   readonly minOps?: number;
   readonly timeLimitMs: number;
+  /** If set, updates go to write-once keys, at most one in this time. Older plans lack it. */
+  readonly writeOnceMs?: number;
   /** If set, the load ends shortly after the last fault has been healed. */
   readonly untilHealed?: true;
   /** The run is invalid if no client was served for this long. */

@@ -4,6 +4,7 @@
  */
 import type { NodeName, Op, Value } from '../../base/operation.ts';
 import { FIRST_FRESH_KEY, type Sender, sleep, withSession } from '../clients/send.ts';
+import { toRead, type WriteTemplate } from '../clients/write-template.ts';
 import type { System } from '../../cluster/system.ts';
 
 export interface FinalWriteOptions {
@@ -28,9 +29,6 @@ export interface FinalWrite {
   readonly failures: Readonly<Record<NodeName, string>>;
 }
 
-/** Builds a write for a fresh key. */
-export type WriteTemplate = (key: number) => Op;
-
 /** The first key for final writes. The unused keys below it are reserved for the initial check. */
 const FIRST_KEY = FIRST_FRESH_KEY + 1_000_000;
 const RETRY_NS = 100e6;
@@ -38,35 +36,6 @@ const RETRY_NS = 100e6;
  * A failover may undo an accepted write, so the write is repeated if it has not reached all replicas after this time.
  */
 const REPLICATION_NS = 5e9;
-
-/** The updates that hermes can repeat on a fresh key. Any other one may be invalid there, or even crash a correct system. */
-const CREATORS: ReadonlySet<string> = new Set([
-  'write',
-  'getset',
-  'add',
-  'append',
-  'acquire',
-  'enqueue',
-  'send',
-  'insert',
-]);
-
-/**
- * Derives the final write from an update of the workload, because the client is known to implement those. Returns
- * undefined if the update is not known to create its key.
- */
-export function writeTemplate({ f, value }: Omit<Op, 'key'>): WriteTemplate | undefined {
-  if (CREATORS.has(f) || (f === 'put' && typeof value === 'number'))
-    return (key) => ({ f, key, value });
-  if (!Array.isArray(value)) return undefined;
-  const parts = value as readonly Value[];
-  if (f === 'cas') return (key) => ({ f, key, value: [null, parts[1] ?? null] });
-  if (f !== 'txn') return undefined;
-  const micro = parts.find((part) => Array.isArray(part) && ['w', 'append'].includes(part[0]));
-  const [name, , writtenValue] = (micro ?? []) as readonly Value[];
-  if (name === undefined) return undefined;
-  return (key) => ({ f, key, value: [[name, key, writtenValue ?? null]] });
-}
 
 /** Tries the nodes in turn, each at least once, until one accepts the write or the timeout expires. */
 export async function finalWrite(options: FinalWriteOptions): Promise<FinalWrite> {
@@ -131,15 +100,16 @@ async function awaitReplicas(
 export async function listNodesServing(
   system: Sender,
   nodes: readonly NodeName[],
-  { f, key }: Op,
+  write: Op,
 ): Promise<NodeName[]> {
-  const read: Op =
-    f === 'txn' ? { f, key, value: [['r', key, null]] } : { f: 'read', key, value: null };
+  const read = toRead(write);
   const serves = await Promise.all(
     nodes.map(async (node) => {
       const outcome = await withSession(system, node, (send) => send(read));
       if (outcome.type !== 'ok') return false;
-      return !isEmpty(f === 'txn' ? ((outcome.value as Value[][])[0]?.[2] ?? null) : outcome.value);
+      return !isEmpty(
+        read.f === 'txn' ? ((outcome.value as Value[][])[0]?.[2] ?? null) : outcome.value,
+      );
     }),
   );
   return nodes.filter((_, i) => serves[i]);

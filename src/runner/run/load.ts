@@ -17,9 +17,10 @@ import { KeyPool } from '../clients/key-pool.ts';
 import { type Estimate, sampleFaults } from '../clients/pacing.ts';
 import { type Access, type Classify, createClassifier } from '../clients/updates.ts';
 import type { Workload } from '../clients/workload.ts';
+import { WriteOnceKeys } from '../clients/write-once.ts';
+import { type WriteTemplate, writeTemplate } from '../clients/write-template.ts';
 import { countEpisodeOps } from '../plan/plan-episodes.ts';
 import type { Plan } from '../plan/plan.ts';
-import { type WriteTemplate, writeTemplate } from './final-write.ts';
 import type { OwnLoad, RunExtension } from './run-extension.ts';
 import { Tally } from './tally.ts';
 
@@ -43,6 +44,7 @@ export class Load {
   readonly workload: Workload;
   readonly state: unknown;
   readonly keys: KeyPool;
+  readonly writeOnce: WriteOnceKeys | undefined;
   /** The system as the workload's clients and the final reads use it. */
   readonly system: ClientSystem;
   readonly clients: ClientPool;
@@ -72,6 +74,7 @@ export class Load {
     this.workload = workload;
     this.#classify = createClassifier(workload);
     this.keys = new KeyPool(plan.workload);
+    this.writeOnce = createWriteOnceKeys(options, this.keys);
     this.state = workload.init(settings);
     this.#createAdapter =
       workload.adapter?.bind(workload, settings) ?? adaptCounters(workload, mix);
@@ -88,6 +91,7 @@ export class Load {
       leaderOnly: plan.leaderOnly,
       state: this.state,
       keys: this.keys,
+      writeOnce: this.writeOnce,
       slots: keys,
       clients: plan.clients.count,
       ops: plan.operations?.length ?? plan.ops,
@@ -134,6 +138,7 @@ export class Load {
     const { plan, onEvent } = this.#options;
     this.tally.take(event, invocation);
     const access = this.#classify(event);
+    if (access === 'update') this.writeOnce?.acknowledge(event);
     if (plan.final.writeMs !== undefined && access !== 'read') {
       this.#noteWrite(invocation ?? event);
       // A test file has its own check of recovery.
@@ -158,6 +163,15 @@ export class Load {
     const template = writeTemplate(this.#createAdapter?.().request(op) ?? op);
     if (template !== undefined) this.#write = { f, template };
   }
+}
+
+function createWriteOnceKeys(
+  { plan, system }: LoadOptions,
+  keys: KeyPool,
+): WriteOnceKeys | undefined {
+  const { writeOnceMs } = plan;
+  if (writeOnceMs === undefined) return undefined;
+  return new WriteOnceKeys({ keys, intervalNs: writeOnceMs * 1e6, nowNs: () => system.nowNs() });
 }
 
 function describeEpisodes(plan: Plan): NonNullable<ClientPoolOptions['episodes']> {
