@@ -360,21 +360,32 @@ describe('one file for each client', () => {
     expect(await check('./a.csv', './during.csv')).toEqual(outcome(2, 'is invalid with --join'));
   });
 
-  test('is not joined with separate runs, other columns or files without times', async () => {
+  test('qualifies the clients of files that number them separately', async () => {
     const check = createStore({
-      'a.csv': toTable(0),
-      'again.csv': toTable(0),
-      'swapped.csv': toTable(1).replace('key,value', 'value,key'),
+      'a.csv': 'thread,op,value,start,end\n0,put,1,1,4\n0,get,2,8,9',
+      'b.csv': 'thread,start,end,op,value\n0,2,5,get,1\n0,6,7,put,2',
+    });
+    expect(await check('./a.csv', './b.csv')).toEqual(outcome(2, 'is valid with --join'));
+    expect(await check('./', '--join')).toEqual(outcome(0));
+  });
+
+  test('keeps the verdicts of files that do not depend on each other', async () => {
+    const table = (key: string, read: number): string =>
+      `client,op,key,value,start,end\n0,put,${key},1,1,2\n0,get,${key},${read},3,4`;
+    const check = createStore({ 'a.csv': table('x', 1), 'b.csv': table('y', 2) });
+    expect(await check('./a.csv', './b.csv')).toEqual(outcome(1, '1 valid', '1 invalid'));
+  });
+
+  test('is not joined with runs that repeat its indices and clients, or without times', async () => {
+    const check = createStore({
+      'a.jsonl': toEvents(0),
+      'again.jsonl': toEvents(0),
       'a.edn': edn('0 write 1'),
       'b.edn': edn('1 read nil -> 1'),
     });
-    expect(await check('./a.csv', './again.csv')).toEqual(outcome(1, '2 invalid'));
-    expect(await check('./a.csv', './again.csv', '--join')).toEqual(
-      outcome(254, 'both have the client 0'),
-    );
-    expect(await check('./a.csv', './swapped.csv', '--join')).toEqual(
-      outcome(254, 'their columns'),
-    );
+    const separate = await check('./a.jsonl', './again.jsonl');
+    expect(separate).toEqual(outcome(1, '2 invalid'));
+    expect(JSON.stringify(separate)).not.toContain('--join');
     expect(await check('./a.edn', './b.edn', '--join')).toEqual(outcome(254, 'has no times'));
   });
 });

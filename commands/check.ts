@@ -128,7 +128,8 @@ export default class CheckCommand extends HermesCommand {
     }),
     join: Flags.boolean({
       allowNo: true,
-      description: 'check the files as one history, if each holds different clients of one run',
+      description:
+        'check the files as one history, if they hold the clients of one run on a common clock',
     }),
     'nil-read': Flags.option({
       options: ['any', 'unset'] as const,

@@ -7,11 +7,12 @@ type Json = Record<string, unknown>;
 export class EventClock {
   /** The number of times that decreased and were raised to the previous time. */
   clampedTimes = 0;
+  /** The first 64-bit time, to which the others are relative. */
+  origin: bigint | undefined;
   readonly #external: boolean;
   readonly #reject: (why: string) => never;
   #index = -1;
   #time = 0;
-  #firstLongTime: bigint | undefined;
 
   /** If `external` is set, invalid indices and times are repaired instead of being passed to `reject`. */
   constructor(external: boolean, reject: (why: string) => never) {
@@ -67,8 +68,8 @@ export class EventClock {
    */
   #sinceFirst(time: unknown): unknown {
     if (typeof time !== 'string' || !/^\d{16,}$/.test(time)) return time;
-    this.#firstLongTime ??= BigInt(time);
-    return Number(BigInt(time) - this.#firstLongTime);
+    this.origin ??= BigInt(time);
+    return Number(BigInt(time) - this.origin);
   }
 
   /**

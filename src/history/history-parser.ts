@@ -22,7 +22,7 @@ import { EventPairer, noOpenOperationMessage } from './event-pairer.ts';
 import { JSON_TYPES, VALUE_TYPES, describeValue, isJson, isValue } from './event-values.ts';
 import { isSample, nemesisEvent, observerEvent } from './nemesis-records.ts';
 import { parseRecord } from './formats/json-record.ts';
-import type { ChooseTies, RecordSink } from './formats/record-sink.ts';
+import type { ChooseTies, FileClock, RecordSink } from './formats/record-sink.ts';
 import { isOperation } from './conventions/vocabulary.ts';
 import { Survey, hasAmbiguousString } from './survey.ts';
 
@@ -44,6 +44,7 @@ export interface ReadHistory {
   readonly isTextForm?: true;
   /** The names of the events' properties that satisfy `isAnnotation`. */
   readonly annotations?: ReadonlySet<string> | undefined;
+  readonly clock?: FileClock;
   /** The reader's notes, for example about a truncated line or a missing header. */
   readonly notes: readonly string[];
 }
@@ -80,6 +81,7 @@ export class HistoryParser implements RecordSink {
   /** For each name, the first `info` event that belongs to no operation and may therefore be only a log message. */
   readonly #logMessages = new Map<string, LocatedRecord>();
   #header: HistoryHeader | undefined;
+  #fileClock: FileClock | undefined;
   /** The text and number of the line being parsed, for error messages. */
   #text = '';
   #lineNumber = 0;
@@ -149,6 +151,10 @@ export class HistoryParser implements RecordSink {
     this.#readsHaveResults = true;
   }
 
+  setClock(clock: FileClock): void {
+    this.#fileClock = clock;
+  }
+
   note(what: string): void {
     this.#notes.push(`${this.#name}: ${what}`);
   }
@@ -196,7 +202,8 @@ export class HistoryParser implements RecordSink {
     const nilRead = headerNilRead(history.header) ?? (this.#readsHaveResults ? 'unset' : 'any');
     const external = this.#external;
     const annotations = this.#importer?.annotations;
-    return { history, external, nilRead, hasHeader, annotations, notes: this.#notes };
+    const clock = this.#fileClock ?? { originNs: this.#clock.origin ?? 0n, inferredUnitNs: 1 };
+    return { history, external, nilRead, hasHeader, annotations, clock, notes: this.#notes };
   }
 
   #setLocation(text: string, line: number): void {

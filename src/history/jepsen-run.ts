@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
 import { HISTORY_FILES } from './jepsen-store.ts';
-import { readHead } from './read-text.ts';
+import { readHead } from './text-blocks.ts';
 
 export interface JepsenRun {
   /** The options of the logged command line. */
@@ -38,7 +38,7 @@ export async function findJepsenRun(history: string): Promise<JepsenRun | undefi
 /** Jepsen logs its command line, whereas `hermes maelstrom test` logs its options as JSON. */
 async function readOptions(log: string): Promise<JepsenRun> {
   // The history can be checked without its log, so an unreadable one is no error.
-  const { text } = await readHead(log).catch(() => ({ text: '' }));
+  const text = await readHead(log).catch(() => '');
   const head = stripVTControlCharacters(text);
   const [, command = ''] = /jepsen\.core\W+Command line:\s*\n(.*)/.exec(head) ?? [];
   const [, json = ''] = /jepsen\.core: Running test: (\{".*)/.exec(head) ?? [];

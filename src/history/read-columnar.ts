@@ -5,6 +5,7 @@
  */
 import { basename } from 'node:path';
 import type { Value } from '../base/operation.ts';
+import { InvalidTextError } from '../base/decode-text.ts';
 import { UserError } from '../base/user-error.ts';
 import type { HistoryEvent } from './event.ts';
 import type { BlockConsumer } from './block-feeder.ts';
@@ -98,13 +99,14 @@ export async function readColumnar(
     columnarRead.expect(read / of);
   };
   try {
-    const wholeHistory = (await eachText(path, columnarRead.take, { onProgress }))
+    const wholeHistory = (await eachText(path, columnarRead.take, onProgress))
       ? columnarRead.finish()
       : undefined;
     return await deliverParts(wholeHistory, columnarRead.groups, options.parts);
   } catch (error) {
     if (error instanceof OutOfOrderRow)
       return await readColumnar(path, { ...options, rows: Infinity });
+    if (error instanceof InvalidTextError) return undefined;
     if ((error as NodeJS.ErrnoException).code === undefined) throw error;
     return undefined;
   } finally {

@@ -9,6 +9,7 @@
  */
 import { isAscii } from 'node:buffer';
 import { basename } from 'node:path';
+import { InvalidTextError } from '../base/decode-text.ts';
 import { fileError } from '../base/file-error.ts';
 import { UserError } from '../base/user-error.ts';
 import type { ReadProgress, BlockConsumer } from './block-feeder.ts';
@@ -23,10 +24,11 @@ import {
   type Order,
   type Ordering,
   OutOfOrder,
+  rejectBinary,
 } from './import/importer.ts';
 import { limitingGaps } from './limits.ts';
 import { isRecording } from './recording.ts';
-import { LegacyEncodingError, eachText, decodingConsumer } from './text-blocks.ts';
+import { eachText, readHead } from './text-blocks.ts';
 
 export interface ReadOptions extends ImportOptions {
   /** Called if both the lines and the times may give the order of events. By default, the lines do. */
@@ -39,24 +41,17 @@ export interface ReadOptions extends ImportOptions {
 export async function readHistory(path: string, options: ReadOptions = {}): Promise<ReadHistory> {
   try {
     const etcdFiles = await etcdOperationFiles(path);
-    if (etcdFiles.length === 0) return await readWithEncoding(path, options, false);
+    if (etcdFiles.length === 0) return await readEventFile(path, options);
     return await importEtcdReport(path, etcdFiles, options);
   } catch (error) {
-    if (!(error instanceof LegacyEncodingError)) throw toUserError(path, error);
-  }
-  try {
-    const result = await readWithEncoding(path, options, true);
-    const note = `${basename(path)}: the file is not valid UTF-8 and was read as Windows-1252; non-ASCII characters may be displayed incorrectly, but remain distinct`;
-    return { ...result, notes: [note, ...result.notes] };
-  } catch (error) {
+    if (error instanceof InvalidTextError) rejectBinary(await readHead(path), path);
     throw toUserError(path, error);
   }
 }
 
-async function readWithEncoding(
+async function readEventFile(
   path: string,
   options: ReadOptions,
-  legacy: boolean,
   order: Ordering = 'detect',
 ): Promise<ReadHistory> {
   const { take, reserve, found } = createReader(path, options, order);
@@ -65,11 +60,11 @@ async function readWithEncoding(
     options.onRead?.(read, of);
   };
   try {
-    await eachText(path, take, { legacy, onProgress });
+    await eachText(path, take, onProgress);
     return found();
   } catch (error) {
     if (!(error instanceof OutOfOrder)) throw error;
-    return readWithEncoding(path, options, legacy, options.chooseOrder ?? (() => 'lines'));
+    return readEventFile(path, options, options.chooseOrder ?? (() => 'lines'));
   }
 }
 
@@ -80,7 +75,7 @@ export function parseHistory(
   options: ReadOptions = {},
 ): ReadHistory {
   const { take, found } = createReader(name, options);
-  decodingConsumer(take)(Buffer.from(text), true);
+  take(Buffer.from(text), true);
   return found();
 }
 

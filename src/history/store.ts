@@ -172,7 +172,7 @@ export interface Located {
    * process exits.
    */
   readonly pipe?: string;
-  /** The files that were joined into the temporary `history`. `pipe` then lists them for display. */
+  /** The files that hold the clients of one run. `history` is then the first, and `pipe` lists them for display. */
   readonly parts?: readonly string[];
 }
 

@@ -66,7 +66,7 @@ export async function checkLocated(
   checker?: FileChecker,
 ): Promise<FileReport> {
   const path = location.history;
-  const job = { ...jobOptions, path, jepsenRun: await findJepsenRun(path) };
+  const job = { ...jobOptions, path, parts: location.parts, jepsenRun: await findJepsenRun(path) };
   const ofHistory = await (checker === undefined ? checkFile(job, limits) : checker.check(job));
   const { verdict } = ofHistory;
   rejectInapplicableFlags(job, ofHistory, displayPath(path));
@@ -139,16 +139,17 @@ function prefixWithPath(message: string, file: string): string {
 /** Returns the flag that raises the limit that was reached. */
 function higherLimitFlag(
   { reason, operations }: Unknown,
-  { path, request: { limits = {} } }: CheckJob,
+  job: CheckJob,
   checkLimits: CheckLimits,
 ): string | undefined {
+  const { limits = {} } = job.request;
   const { memoryMb } = checkLimits;
   switch (reason) {
     case 'budget':
       // No key has more operations than the history, and WGL's default is lower than the frontier search's.
       return `--steps ${10 * (limits.steps ?? getDefaultStepLimit(operations))}`;
     case 'time':
-      return `--check-time-limit ${10 * (timeLimitFor(path, checkLimits) ?? 60)}`;
+      return `--check-time-limit ${10 * (timeLimitFor(job, checkLimits) ?? 60)}`;
     case 'memory':
       return memoryMb === undefined ? '--check-memory 8g' : `--check-memory ${2 * memoryMb}m`;
     default:

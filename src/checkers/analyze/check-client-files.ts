@@ -1,12 +1,8 @@
 /** Checks several files, which may be separate histories or hold the clients of one run. */
 import { join } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
-import {
-  type ClientFile,
-  inspectFiles,
-  joinFiles,
-  overlapInTime,
-} from '../../history/join-files.ts';
+import { overlapInTime } from '../../history/import/importer.ts';
+import { mayBeOneRun, readParts } from '../../history/join-files.ts';
 import { fileKind, listHistoryFiles } from '../../history/store.ts';
 import {
   type CheckOptions,
@@ -17,6 +13,7 @@ import {
   isFileReport,
 } from './check-argument.ts';
 import { buildDocument } from './check-document.ts';
+import { worst } from '../verdict.ts';
 import { asAmbiguous, nameVerdict } from './reading.ts';
 
 const JOIN_NOTE = 'if the files hold the clients of one run, use --join to check them together';
@@ -28,34 +25,38 @@ export async function* checkFiles(
   shouldJoin: boolean | undefined,
 ): AsyncGenerator<FileReport | FileFailure, void> {
   const { map } = options;
-  if (shouldJoin === true)
-    return yield await checkJoined(
-      await inspectFiles(await expandDirectories(paths), map),
-      options,
-    );
+  if (shouldJoin === true) return yield await checkJoined(await expandDirectories(paths), options);
   const kinds = await Promise.all(paths.map(fileKind));
-  const mayJoin = shouldJoin === undefined && kinds.every((kind) => kind === 'file');
-  const files = mayJoin ? await inspectFiles(paths, map).catch(ignoreUserError) : undefined;
-  if (files === undefined) return yield* checkArguments(paths, options);
-  const joined = files.some(({ clients }) => clients.size > 0)
-    ? await checkJoined(files, { ...options, verdictOnly: true }).catch(ignoreUserError)
-    : undefined;
-  // Consecutive runs start from an empty system each, so an anomaly across them means nothing.
-  const isPlausible =
-    joined !== undefined &&
-    (joined.document.valid !== false || (await overlapInTime(joined.located.history, files, map)));
-  for await (const report of checkArguments(paths, options))
+  const mayJoin =
+    shouldJoin === undefined &&
+    kinds.every((kind) => kind === 'file') &&
+    (await mayBeOneRun(paths, map).catch(ignoreUserError)) === true;
+  if (!mayJoin) return yield* checkArguments(paths, options);
+  const separate = await Array.fromAsync(checkArguments(paths, options));
+  const joined = await findDifferingJoin(paths, separate, options).catch(ignoreUserError);
+  for (const report of separate)
     if (!isFileReport(report)) yield report;
-    else yield isPlausible ? compareWithJoined(report, joined) : withJoinNote(report);
+    else yield joined === undefined ? withJoinNote(report) : compareWithJoined(report, joined);
 }
 
-async function checkJoined(
-  files: readonly ClientFile[],
+/** Returns the report on the files as one run, if that is plausible and its verdict is not that of the separate files. */
+async function findDifferingJoin(
+  paths: readonly string[],
+  separate: readonly (FileReport | FileFailure)[],
   options: CheckOptions,
-): Promise<FileReport> {
-  const parts = files.map(({ path }) => path);
-  const location = { history: await joinFiles(files), pipe: parts.join(' + '), parts };
-  return checkLocated(location, undefined, { ...options, isJoined: true });
+): Promise<FileReport | undefined> {
+  const joined = await checkJoined(paths, { ...options, verdictOnly: true });
+  const { valid } = joined.document;
+  if (valid === worst(separate.filter(isFileReport).map(({ document }) => document)))
+    return undefined;
+  // Consecutive runs start from an empty system each, so an anomaly across them means nothing.
+  const isPlausible = valid === true || overlapInTime(await readParts(paths, { map: options.map }));
+  return isPlausible ? joined : undefined;
+}
+
+function checkJoined(parts: readonly string[], options: CheckOptions): Promise<FileReport> {
+  const location = { history: parts[0] as string, pipe: parts.join(' + '), parts };
+  return checkLocated(location, undefined, options);
 }
 
 /** The user has not asked to join the files, so an error in that must not prevent their checks. */
@@ -69,7 +70,7 @@ function compareWithJoined(report: FileReport, joined: FileReport): FileReport {
     return withJoinNote(report);
   const ambiguous = asAmbiguous(
     checked,
-    `The files have the same format and different clients, so they may be one run. That run is ${nameVerdict(joined.checked.verdict)} with --join; this file alone is ${nameVerdict(checked.verdict)} with --no-join.`,
+    `The files may hold the clients of one run. That run is ${nameVerdict(joined.checked.verdict)} with --join; this file alone is ${nameVerdict(checked.verdict)} with --no-join.`,
   );
   const revised = buildDocument(document.file, ambiguous, [], document.files);
   return { ...report, checked: ambiguous, document: revised };

@@ -31,6 +31,8 @@ export interface CheckLimits {
   readonly workers?: number | undefined;
 }
 
+type JobFiles = Pick<CheckJob, 'path' | 'parts'>;
+
 /** A message from the main thread to the checker worker. */
 export type CheckTask =
   /** Starts a check. `helpers` is the number of additional threads that the worker may request. */
@@ -79,9 +81,9 @@ export class FileChecker {
   }
 
   async #checkInWorker(job: CheckJob): Promise<CheckResult> {
-    const worker = (this.#worker ??= startCheckWorker(job.path, this.#limits));
+    const worker = (this.#worker ??= startCheckWorker(job, this.#limits));
     const { workers = availableParallelism(), onProgress } = this.#limits;
-    const timeLimitS = timeLimitFor(job.path, this.#limits);
+    const timeLimitS = timeLimitFor(job, this.#limits);
     const send = (task: CheckTask): void => worker.postMessage(task);
     let timer: NodeJS.Timeout | undefined;
     let lastProgress: CheckProgress | undefined;
@@ -173,26 +175,29 @@ const INLINE_MAX_STEPS = 30_000;
  * Returns whether a history can be checked in the calling thread, which requires a small file and only built-in code.
  * Built-in code obeys a step limit, whereas custom code or a log pattern may never terminate.
  */
-function canCheckInline({ path, model, customCheckers = [], request }: CheckJob): boolean {
+function canCheckInline(job: CheckJob): boolean {
+  const { path, model, customCheckers = [], request } = job;
   if ((model !== undefined && isPath(model)) || customCheckers.length > 0) return false;
   if (request.logPatterns !== undefined) return false;
   // The size of a directory, such as an etcd report, says nothing about the history in it.
   const isDirectory = statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
-  return !isDirectory && estimateSize(path) <= INLINE_MAX_BYTES;
+  return !isDirectory && estimateSize(job) <= INLINE_MAX_BYTES;
 }
 
 /** Estimates the uncompressed size of the file in bytes. */
-function estimateSize(path: string): number {
-  const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
-  return size * (path.endsWith('.gz') ? GZIP_RATIO : 1);
+function estimateSize({ path, parts = [path] }: JobFiles): number {
+  return parts.reduce((total, part) => {
+    const size = statSync(part, { throwIfNoEntry: false })?.size ?? 0;
+    return total + size * (part.endsWith('.gz') ? GZIP_RATIO : 1);
+  }, 0);
 }
 
 /** Returns the time limit for a file in seconds, or undefined if there is none. */
 export function timeLimitFor(
-  path: string,
+  job: JobFiles,
   { timeLimitS, secondsPerGb = 0 }: CheckLimits,
 ): number | undefined {
-  return timeLimitS && timeLimitS + Math.round((estimateSize(path) / 1e9) * secondsPerGb);
+  return timeLimitS && timeLimitS + Math.round((estimateSize(job) / 1e9) * secondsPerGb);
 }
 
 /** Checks the file in the calling thread under a low step limit. Returns undefined if a worker is needed. */
@@ -217,9 +222,9 @@ const INCONCLUSIVE_REASONS: readonly string[] = [
   'not-proved',
 ] satisfies Unknown['reason'][];
 
-function startCheckWorker(path: string, { memoryMb }: CheckLimits): Worker {
+function startCheckWorker(job: JobFiles, { memoryMb }: CheckLimits): Worker {
   const entry = new URL(`./check-worker${extname(import.meta.url)}`, import.meta.url);
-  return startWorker(entry, memoryMb, initialHeapMb(estimateSize(path) / 2 ** 20, memoryMb));
+  return startWorker(entry, memoryMb, initialHeapMb(estimateSize(job) / 2 ** 20, memoryMb));
 }
 
 function timeoutResult(timeLimitS: number, progress: CheckProgress | undefined): CheckResult {

@@ -57,6 +57,7 @@ async function checkFast(
   onUnsupportedLine: (line: number) => void,
 ): Promise<CheckResult> {
   const { path, request, model, independent, customCheckers = [] } = job;
+  if (job.parts !== undefined) decline('several files are joined');
   if (request.logPatterns !== undefined) decline('--log-pattern was given');
   if (job.assumptions !== undefined) decline('--assume was given');
   if (customCheckers.length > 0) decline('a custom checker was given');

@@ -44,8 +44,8 @@ export interface CheckJob {
   readonly model?: string | undefined;
   /** What the other files of a Jepsen test directory say about the history. The flags take precedence. */
   readonly jepsenRun?: JepsenRun | undefined;
-  /** Whether the file is a concatenation of several, so that the order of its lines means nothing. */
-  readonly isJoined?: boolean | undefined;
+  /** The files that hold the clients of one run, if there are several. `path` is then the first. */
+  readonly parts?: readonly string[] | undefined;
 }
 
 export interface OutcomeCounts {

@@ -22,7 +22,6 @@ describe('finds a stale read in a table of any format', () => {
     ['with decimal commas', cells(STALE, ';').replaceAll('.', ',')],
     ['with decimal commas between tabs', cells(STALE, '\t').replaceAll('.', ',')],
     ['as Unicode text', Buffer.from(`\uFEFF${cells(STALE, '\t')}`, 'utf16le')],
-    ['with CR line endings', STALE.join('\r')],
     ['with spaces and capital letters', STALE.join('\n').replaceAll('write', ' Write ')],
     [
       'with thousands separators',

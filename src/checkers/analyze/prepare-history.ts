@@ -3,6 +3,8 @@ import { unifyForms } from '../../history/conventions/canonical-text.ts';
 import { rejectUntimedRegisters } from '../../history/conventions/untimed-order.ts';
 import type { History } from '../../history/event.ts';
 import type { ReadHistory } from '../../history/history-parser.ts';
+import { joinHistories } from '../../history/import/importer.ts';
+import { readParts } from '../../history/join-files.ts';
 import { type ReadOptions, readHistory } from '../../history/read.ts';
 import { surveyEvents } from '../../history/survey.ts';
 import { requestedCheckers } from '../check-names.ts';
@@ -39,15 +41,18 @@ export async function prepareHistory(
   reading: Reading,
   onRead?: ReadOptions['onRead'],
 ): Promise<PreparedHistory> {
-  const { path, map, timedOut } = job;
-  const recorded = await readHistory(path, {
+  const { path, parts, map, timedOut } = job;
+  const options = {
     map,
     timedOut,
     onRead,
-    isJoined: job.isJoined,
     workload: job.jepsenRun?.workload,
     ...orderChoices(reading),
-  });
+  };
+  const recorded =
+    parts === undefined
+      ? await readHistory(path, options)
+      : joinHistories(await readParts(parts, options), options.chooseTies);
   const read = await completeResults(recorded, job);
   const interpretation = read.hasHeader
     ? takeLiterally(read, job, reading)

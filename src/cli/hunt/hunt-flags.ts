@@ -6,7 +6,7 @@ import { compilePatterns } from '../../checkers/analyze/log-patterns.ts';
 import type { HuntView } from '../../search/hunt/hunt.ts';
 import { formatFlags } from '../../runner/plan/plan-request.ts';
 import { parseShard } from '../../runner/setup/shard.ts';
-import { detectEncoding } from '../../history/encodings.ts';
+import { decodeText } from '../../base/decode-text.ts';
 import { toCheckLimits, toPlanRequest } from '../fuzz/fuzz-flags.ts';
 import { canShowLiveView } from '../terminal.ts';
 import { parseBudget } from '../time-budget.ts';
@@ -68,9 +68,7 @@ export async function readKnown(file: string | undefined): Promise<Set<string>> 
   const bytes = await readFile(file).catch((error: unknown) => {
     throw fileError(file, 'read', error);
   });
-  const encoding = detectEncoding(bytes, false)?.name ?? 'utf-8';
-  const lines = new TextDecoder(encoding)
-    .decode(bytes)
+  const lines = decodeText(bytes, file)
     .split(/[\r\n]/)
     .map((line) => line.trim());
   return new Set(lines.filter((line) => line !== '' && !line.startsWith('#')));

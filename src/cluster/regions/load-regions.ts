@@ -1,9 +1,8 @@
 /** Resolves the argument of `--regions`, which is the built-in example or the path of a file. */
-import { isUtf8 } from 'node:buffer';
 import { readFile } from 'node:fs/promises';
+import { decodeText } from '../../base/decode-text.ts';
 import { errorReason } from '../../base/file-error.ts';
 import { UserError } from '../../base/user-error.ts';
-import { createTranscoder, detectEncoding } from '../../history/encodings.ts';
 import { EXAMPLE, EXAMPLE_REGIONS, type Regions } from './regions.ts';
 
 /** Returns the regions. Throws a `UserError` if the file cannot be read or is not a complete matrix. */
@@ -15,10 +14,7 @@ export async function loadRegions(argument: string): Promise<Regions> {
       `Give a CSV file of round-trip times, or use --regions ${EXAMPLE} for five built-in regions.`,
     );
   });
-  const encoding = detectEncoding(bytes, !isUtf8(bytes));
-  const text = (
-    encoding === undefined ? bytes : createTranscoder(encoding)(bytes, true)
-  ).toString();
+  const text = decodeText(bytes, argument);
   if (text.includes('\0'))
     throw new UserError(`${argument} is not a text file.`, 'Save the table as CSV.');
   const { parseRegions } = await import('./parse-regions.ts');

@@ -78,11 +78,10 @@ test('names cannot control a terminal', () => {
   expect(parse(`,${name},c / ${name},0,5`).names).toEqual(['a\uFFFD[2J\\u202eb', 'c']);
 });
 
-test.each(['utf8', 'utf16le', 'latin1'] as const)('a file in %s is decoded', async (encoding) => {
+test.each(['utf8', 'utf16le'] as const)('a file in %s is decoded', async (encoding) => {
   const dir = await mkdtemp(join(tmpdir(), 'regions-'));
   const path = join(dir, 'rtt.csv');
-  const mark = encoding === 'latin1' ? '' : '\uFEFF';
-  await writeFile(path, `${mark},São Paulo,Zürich\r\nSão Paulo,0,200\r\n`, encoding);
+  await writeFile(path, `\uFEFF,São Paulo,Zürich\r\nSão Paulo,0,200\r\n`, encoding);
   const { names } = await loadRegions(path).finally(() => rm(dir, { recursive: true }));
   expect(names).toEqual(['São Paulo', 'Zürich']);
 });

@@ -4,6 +4,14 @@ export type Ties = 'overlap' | 'sequential';
 /** Returns the order of ties, given the orders that are plausible for the file. */
 export type ChooseTies = (plausible: readonly Ties[]) => Ties;
 
+/** Relates the times of a history's events to those in its file. */
+export interface FileClock {
+  /** The time in the file at which the events' time is 0. */
+  readonly originNs: bigint;
+  /** The length of the file's time unit, unless the file states it. */
+  readonly inferredUnitNs: number | undefined;
+}
+
 /** Receives the event records, notes and errors that the parser of a history format produces. */
 export interface RecordSink {
   /** Receives one event record. `text` is shown if the record is rejected. */
@@ -19,6 +27,8 @@ export interface RecordSink {
   truncated(line: number): void;
   /** Reports that reads in this file have results, so that a read without one means that the key was absent. */
   markReadsHaveResults(): void;
+  /** Reports that the reader has converted the times. */
+  setClock?(clock: FileClock): void;
   /** Decides how to order operations with equal times. By default, they overlap. */
   readonly chooseTies?: ChooseTies | undefined;
   /** Adds a note that tells the user how the input was interpreted. */

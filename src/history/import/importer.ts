@@ -11,7 +11,6 @@ import { isEtcdOperations } from '../formats/etcd-operations.ts';
 import { HistoryParser, type ReadHistory } from '../history-parser.ts';
 import type { TimeoutPolicy } from '../timed-out.ts';
 import { EventImporter, type Ordering, type RunContext } from './normalize/event-importer.ts';
-import { findHeaderRow } from './readers/csv-events.ts';
 import { createFormatReader, SUPPORTED_FORMATS } from './readers/format-readers.ts';
 import { detectFileFormat, type Format } from './readers/sniff.ts';
 import { rejectContainer } from './readers/unsupported-containers.ts';
@@ -21,6 +20,13 @@ import { readEtcdReport } from './tools/etcd-report.ts';
 
 export { createColumnarImport } from './columnar/columnar-import.ts';
 export { OutOfOrderRow } from './columnar/operation-rows.ts';
+export {
+  joinHistories,
+  overlapInTime,
+  type Part,
+  rejectUnjoinable,
+  shareClients,
+} from './join-histories.ts';
 export { isConvergent } from './normalize/default-checkers.ts';
 export { type Order, OutOfOrder } from './rows/reorder.ts';
 export { type ColumnMap, parseColumnMap } from './rows/fields.ts';
@@ -48,7 +54,7 @@ export function createImportReader(
   const format = detectFormat(firstBlock.toString('utf8', 0, SNIFF_BYTES), path, map);
   const external = format !== 'jsonl' && format !== 'reformatted';
   // The standard fields define `time` as the order of events, so the order of the lines is not an alternative.
-  const isByTime = !external || context.isJoined === true;
+  const isByTime = !external || context.isPart === true;
   const ordering: Ordering = typeof order === 'function' && isByTime ? () => 'time' : order;
   const importer = new EventImporter(timedOut, ordering, context);
   const parser = new HistoryParser({ name: basename(path), external, importer, chooseTies });
@@ -70,20 +76,24 @@ export function importEtcdReport(
   return readEtcdReport(path, files);
 }
 
-/** Returns the position of the header among the first lines of a file, or -1 if the file is no table or has no header. */
-export function findTableHeader(path: string, prefix: string, map: ColumnMap | undefined): number {
-  const isTable = detectFileFormat(path, prefix.slice(0, SNIFF_BYTES), map) === 'csv';
-  return isTable ? findHeaderRow(prefix, map ?? {}) : -1;
+/** Throws a `UserError` if the start of a file shows that it is not text. */
+export function rejectBinary(prefix: string, path: string): void {
+  rejectContainer(prefix, path);
+  if (prefix.includes('\0'))
+    throw new UserError(
+      `${path} is a binary file, not a history.`,
+      `${capitalize(SUPPORTED_FORMATS)}. UTF-16 needs a byte order mark.`,
+    );
 }
 
 /** Returns the format of a file that starts with `prefix`. Throws a `UserError` if that format cannot be read. */
 function detectFormat(prefix: string, path: string, map: ColumnMap | undefined): Format {
   const name = basename(path);
-  rejectContainer(prefix, path);
-  if (prefix.includes('\0'))
+  rejectBinary(prefix, path);
+  if (/\r./.test(prefix) && !prefix.includes('\n'))
     throw new UserError(
-      `${path} is a binary file, not a history.`,
-      `${capitalize(SUPPORTED_FORMATS)}.`,
+      `the lines of ${name} end with a carriage return; expected a line feed.`,
+      String.raw`Convert the file, as in tr '\r' '\n'.`,
     );
   if (isEtcdOperations(prefix))
     throw new UserError(

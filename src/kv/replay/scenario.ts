@@ -9,7 +9,7 @@ import { UserError } from '../../base/user-error.ts';
 import type { PlannedOperation } from '../../runner/clients/pacers.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import { detectEncoding, createTranscoder } from '../../history/encodings.ts';
+import { decodeText } from '../../base/decode-text.ts';
 import { makePlan } from '../../runner/plan/make-plan.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { TestSetup } from '../../runner/setup/test-setup.ts';
@@ -44,13 +44,9 @@ export async function readScenario(path: string): Promise<Scenario | undefined> 
   if (!/\.json$/i.test(path)) return undefined;
   const bytes = await readFile(path).catch(() => undefined);
   if (bytes === undefined) return undefined;
-  const encoding = detectEncoding(bytes, false);
-  const text = (encoding === undefined ? bytes : createTranscoder(encoding)(bytes, true)).toString(
-    'utf8',
-  );
   let steps: unknown;
   try {
-    steps = JSON.parse(text);
+    steps = JSON.parse(decodeText(bytes, path));
   } catch {
     return undefined;
   }

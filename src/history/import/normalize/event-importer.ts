@@ -25,8 +25,8 @@ export type Ordering = 'detect' | (() => Order) | undefined;
 export interface RunContext {
   /** The name of the run's workload, if its log records one. */
   readonly workload?: string | undefined;
-  /** Whether the file is a concatenation of several, so that only the times order its events. */
-  readonly isJoined?: boolean | undefined;
+  /** Whether the file is one of several of a run, so that only the times order its events. */
+  readonly isPart?: boolean | undefined;
 }
 
 export class EventImporter implements RecordImporter {
@@ -55,7 +55,7 @@ export class EventImporter implements RecordImporter {
   }
 
   accept(record: Json, text: string, line: number, clock: EventClock): boolean {
-    if (this.#context.isJoined === true) delete record['index'];
+    if (this.#context.isPart === true) delete record['index'];
     if (typeof this.#order === 'function') {
       this.#unsorted.push({ record, at: parseTimestamp(record['time']), run: null, text, line });
       return false;

@@ -33,15 +33,6 @@ export function isCsv(prefix: string): boolean {
     .some((row) => typeof parseHeader(row, [...SEPARATORS, ...SPACE_SEPARATORS], {}) === 'object');
 }
 
-/** Returns the position of the line with the column names, or -1 if the table has none. */
-export function findHeaderRow(prefix: string, map: ColumnMap): number {
-  const headers = prefix
-    .split(/\r?\n/, MAX_PREAMBLE_ROWS)
-    .map((row) => parseHeader(row, [...SEPARATORS, ...SPACE_SEPARATORS], map));
-  const position = headers.findIndex((header) => typeof header === 'object');
-  return (headers[position] as Header | undefined)?.names === undefined ? -1 : position;
-}
-
 interface Header {
   readonly columns: FieldColumns;
   readonly separator: string;

@@ -169,5 +169,8 @@ export function hasStandardNames(record: Json): boolean {
   if (parseEventType(type) === undefined || (typeof time === 'string' && !/^\d+$/.test(time)))
     return false;
   if (process !== undefined && f !== undefined) return !hasNonstandardNames(names);
-  return typeof resolveColumns(names, {}, { values: Object.values(record) }) === 'string';
+  const columns = resolveColumns(names, {}, { values: Object.values(record) });
+  if (typeof columns === 'string') return true;
+  const lacksClient = [columns.process, columns.start, columns.txn].every((at) => at === undefined);
+  return lacksClient && f !== undefined && !hasNonstandardNames(names);
 }

@@ -26,7 +26,7 @@ export type Format =
  * means events among other lines.
  */
 export function sniffFormat(prefix: string): Format {
-  const text = prefix.replace(/^\uFEFF/, '').trimStart();
+  const text = prefix.trimStart();
   if (REFORMATTED_HEADER.test(text)) return 'reformatted';
   if (isDbcop(text)) return 'dbcop';
   if (isPlume(text)) return 'plume';

@@ -10,8 +10,8 @@ import { UserError } from '../../../base/user-error.ts';
 const CONTAINERS: readonly (readonly [RegExp, string, string])[] = [
   [/^PK\p{Cc}{2}[^]*?(?:xl\/|\[Content_Types\])/u, 'a spreadsheet', 'Save the sheet as CSV.'],
   [/^PK\p{Cc}{2}/u, 'a zip archive', 'unzip -p @ | hermes check -'],
-  [/^\u00FD7zXZ/, 'compressed with xz', 'xzcat @ | hermes check -'],
-  [/^\(\u00B5\/\u00FD/, 'compressed with zstd', 'zstdcat @ | hermes check -'],
+  [/^\uFFFD7zXZ/, 'compressed with xz', 'xzcat @ | hermes check -'],
+  [/^\(\uFFFD\/\uFFFD/, 'compressed with zstd', 'zstdcat @ | hermes check -'],
   [/^BZh\d/, 'compressed with bzip2', 'bzcat @ | hermes check -'],
   [/^[^]{257}ustar/, 'a tar archive', 'tar -xOf @ NAME | hermes check -'],
   [

@@ -204,13 +204,15 @@ export function resolveColumns(
     delete columns.outcome;
     if (uncertain.has('outcome')) uncertain.add('type');
   }
-  return (
-    findMissingField(columns, names, mayOmitOperation || ('value' in map && 'result' in map)) ?? {
-      ...columns,
-      uncertain,
-      hasJepsenNames: isJepsen,
-    }
-  );
+  const used = new Set([...Object.values(columns), ...mappedIndices]);
+  // If no column is left for the client, completions are matched to invocations by their operations.
+  const hasEventsOfOneClient =
+    [columns.type, columns.f, columns.time].every((at) => at !== undefined) &&
+    names.every((_, at) => used.has(at) && at !== columns.node);
+  const missing = hasEventsOfOneClient
+    ? undefined
+    : findMissingField(columns, names, mayOmitOperation || ('value' in map && 'result' in map));
+  return missing ?? { ...columns, uncertain, hasJepsenNames: isJepsen };
 }
 
 function findMissingField(

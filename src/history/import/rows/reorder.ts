@@ -64,10 +64,17 @@ export function* inTimeOrder(
     const { begins, ends, invoke, end = {}, text, line, run } = operations[event >> 1] as Operation;
     const [record, at] = (event & 1) === 0 ? [invoke, begins] : [end, ends];
     const lane = lanes[event >> 1] as number;
-    if (lane > 0) record['process'] = `${String(record['process'])}/${lane + 1}`;
+    if (lane > 0) record['process'] = nameLane(record['process'], lane, processes);
     yield { record, at, text, line, run };
   }
   for (const note of notes) sink.note?.(note);
+}
+
+/** The events of a joined file have been ordered before, so a lane's usual name may be taken. */
+function nameLane(process: unknown, lane: number, taken: ReadonlyMap<unknown, number>): string {
+  let name = `${String(process)}/${lane + 1}`;
+  while (taken.has(name)) name += "'";
+  return name;
 }
 
 /** Returns whether another process has an event inside some operation, which lines grouped by client never show. */

@@ -147,6 +147,7 @@ export class RowOrder {
         record['time'] = sinceFirst(at, (first ??= at)) * this.#times.tick(first);
       this.#sink.record(record, text, line);
     }
+    if (first !== undefined) this.#sink.setClock?.(this.#times.describeClock(first));
   }
 
   #reject({ text, line }: SourceLocation, why: string): never {

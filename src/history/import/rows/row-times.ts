@@ -13,7 +13,7 @@ import {
   slashDay,
   parseDuration,
 } from './timestamps.ts';
-import type { RecordSink } from '../../formats/record-sink.ts';
+import type { FileClock, RecordSink } from '../../formats/record-sink.ts';
 import { type Cells, quoteCell, cellText } from './row-record.ts';
 
 /** The cells of a table row, together with the row's text and line number for error messages. */
@@ -140,6 +140,15 @@ export class RowTimes {
    */
   tick(first: Timestamp): number {
     return this.#hasDates ? 1 : unitInNanoseconds(this.#unit, first);
+  }
+
+  /** Describes the times that `sinceFirst` and `tick` produce. */
+  describeClock(first: Timestamp): FileClock {
+    const tick = this.tick(first);
+    return {
+      originNs: typeof first.whole === 'bigint' ? first.whole * BigInt(tick) : 0n,
+      inferredUnitNs: this.#hasDates || this.#unit !== undefined ? undefined : tick,
+    };
   }
 
   #reject({ text, line }: SourceLocation, why: string): never {

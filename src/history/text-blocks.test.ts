@@ -15,10 +15,7 @@ const FORMS: Readonly<Record<string, (text: string) => Buffer>> = {
   'with a byte order mark': (text) => Buffer.from(`\uFEFF${text}`),
   'of UTF-16, little end first': (text) => wide(`\uFEFF${text}`),
   'of UTF-16, big end first': (text) => wide(`\uFEFF${text}`).swap16(),
-  'of UTF-16 without a mark': wide,
-  'of UTF-16 without a mark, big end first': (text) => wide(text).swap16(),
   'with CRLF line endings': (text) => Buffer.from(text.replaceAll('\n', '\r\n')),
-  'with CR line endings': (text) => Buffer.from(text.replaceAll('\n', '\r')),
 };
 
 /** The text spans several blocks and has multi-byte characters that a block boundary may split. */
@@ -59,12 +56,40 @@ test.each(
   60_000,
 );
 
-test('keeps the characters of a legacy code page distinct and adds a note', async () => {
-  const path = join(dir, 'old.jsonl');
-  const text = `{"process":0,"type":"invoke","f":"write","value":"é"}\n{"process":1,"type":"invoke","f":"write","value":"è"}\n`;
-  await writeFile(path, Buffer.from(text, 'latin1'));
-  expect(await readColumnar(path)).toBeUndefined();
-  const { history, notes } = await readHistory(path);
-  expect(history.events.map(({ value }) => value)).toEqual(['é', 'è']);
-  expect(notes[0]).toContain('the file is not valid UTF-8');
+const formatWrite = (value: string): string =>
+  `{"process":"${value}","type":"invoke","f":"write","value":"${value}"}\n`;
+const MANY_WRITES = Array.from({ length: 80_000 }, (_, i) => formatWrite(`${i}`)).join('');
+
+test.each<[string, Buffer, string]>([
+  [
+    'Windows-1252',
+    Buffer.from(formatWrite('a') + formatWrite('é'), 'latin1'),
+    'line 2: the text is not valid UTF-8',
+  ],
+  [
+    'a late invalid byte',
+    Buffer.from(MANY_WRITES + formatWrite('é'), 'latin1'),
+    'line 80001: the text',
+  ],
+  [
+    'a lone surrogate',
+    wide(`\uFEFF${formatWrite('a')}${formatWrite('\uD800')}`),
+    'line 2: the text is not valid UTF-16LE',
+  ],
+  ['UTF-16 without a mark', wide(formatWrite('a')), 'is a binary file'],
+  [
+    'CR line endings',
+    Buffer.from((formatWrite('a') + formatWrite('b')).replaceAll('\n', '\r')),
+    'carriage return',
+  ],
+])('rejects %s', async (_, bytes, message) => {
+  const path = join(dir, 'rejected.jsonl');
+  await writeFile(path, bytes);
+  await expect(readHistory(path)).rejects.toThrow(message);
+});
+
+test('skips a last line that is truncated within a character', async () => {
+  const path = join(dir, 'truncated.jsonl');
+  await writeFile(path, Buffer.from(`${formatWrite('a')}{"process":"é`).subarray(0, -1));
+  expect((await readHistory(path)).notes.join()).toContain('line 2 is truncated');
 });
