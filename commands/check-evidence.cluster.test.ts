@@ -192,10 +192,22 @@ describe('a test directory', () => {
   test('supplies the consistency models of the command line, unless a flag overrides them', async () => {
     const check = withLog(commandLine('-w txn-rw-register --consistency-models read-committed'));
     for (const path of ['./', './history.txt', './jepsen.log'])
-      expect(await check(path)).toEqual(outcome(0, 'read-committed (from the logged command line'));
+      expect(await check(path)).toEqual(outcome(0, "read-committed (from the run's log"));
     const overridden = await check('./', '--expect', 'strict-serializable');
     expect(overridden).toEqual(outcome(1, 'lost-update'));
     expect(overridden.text).not.toContain('only the default');
+  });
+
+  test('prefers the test map to the command line, and names an option that is not checked', async () => {
+    const test = `{:db #object[store.db$reify__1 0x1f "store.db$reify__1@1f"]
+ :client {:consistency-models [:serializable]}
+ :availability :total
+ :isolation :rc
+ :expected-consistency-model :read-committed}`;
+    const log = `${commandLine('--isolation rc')}INFO jepsen.core: Running test:\n${test}\n`;
+    const output = await withLog(log)('./');
+    expect(output).toEqual(outcome(0, 'read-committed', 'availability (total) is not checked'));
+    expect(output.text).not.toContain('option isolation');
   });
 
   test('supplies those of hermes maelstrom test', async () => {
@@ -224,7 +236,7 @@ describe('a test directory', () => {
     );
     const log = commandLine('-w echo --workload g-set --consistency-models serializable');
     const check = createStore({ ...files, 'jepsen.log': log });
-    expect(await check('./')).toEqual(outcome(0, 'workload: g-set (from the logged command line'));
+    expect(await check('./')).toEqual(outcome(0, "workload: g-set (from the run's log"));
     expect(await check('./', '--checker', 'linearizable')).toEqual(outcome(1));
   });
 

@@ -118,7 +118,7 @@ export default class CheckCommand extends HermesCommand {
       multiple: true,
       multipleNonGreedy: true,
       description:
-        'CSV columns by name or number, as in process=client,f=op (default: from the header row); also renames operations, as in read=0,write=1, and disregards fields, as in ignore=Term',
+        'CSV columns by name or number, as in process=client,f=op (default: from the header row); also translates values, as in read=0, ok=resp or value:nil=-, and disregards fields, as in ignore=Term',
     }),
     assume: Flags.string({
       multiple: true,
@@ -134,7 +134,7 @@ export default class CheckCommand extends HermesCommand {
     'nil-read': Flags.option({
       options: ['any', 'unset'] as const,
       description:
-        'whether a read of nil matches any value or means that the key was unset (default: unset, but any for Jepsen registers and where no read has a result)',
+        'whether a read of nil matches any value or means that the key was unset (default: unset, but both are checked for Jepsen histories and where no read has a result)',
     })(),
     'failed-cas': Flags.option({
       options: ['ignore', 'observed'] as const,

@@ -65,9 +65,12 @@ test('an unreadable read prevents a pass, but hides no anomaly of a later read',
 test.each(['set', 'set-full'])(
   '%s: an element is not lost if an unreadable read may contain it',
   (checker) => {
-    expect(outcome(checker, 'add 1 1; read null "1"; read null []')).toBe('lost');
-    expect(outcome(checker, 'add 1 1; read null []; read null "1"')).toBe('not-applicable');
-    expect(outcome(checker, 'add 1 1; read null []; sync 0 0; read null [1]')).toBe(
+    const request = { lastReadsFinal: true };
+    expect(outcome(checker, 'add 1 1; read null "1"; read null []', request)).toBe('lost');
+    expect(outcome(checker, 'add 1 1; read null []; read null "1"', request)).toBe(
+      'not-applicable',
+    );
+    expect(outcome(checker, 'add 1 1; read null []; sync 0 0; read null [1]', request)).toBe(
       'not-applicable',
     );
   },

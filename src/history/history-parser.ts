@@ -191,14 +191,13 @@ export class HistoryParser implements RecordSink {
     const { hasHeader } = this;
     if (!hasHeader && this.#events.length > 0 && !this.#external)
       this.note('no header line; the model and initial value are taken from the flags');
-    const recorded: History = {
+    const history: History = {
       header: this.#header ?? { hermes: 1 },
       events: this.#pairer.drains.rewrite(this.#events),
       nemesis: this.#nemesis,
       ...(this.#observer.length > 0 && { observer: this.#observer }),
       ...(this.#final.length > 0 && { final: this.#final }),
     };
-    const history = this.#importer?.inferHeader(recorded, this) ?? recorded;
     const nilRead = headerNilRead(history.header) ?? (this.#readsHaveResults ? 'unset' : 'any');
     const external = this.#external;
     const annotations = this.#importer?.annotations;

@@ -2,13 +2,17 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
+import { EdnMap, parseFormAt } from './formats/edn.ts';
+import { parseRecord } from './formats/json-record.ts';
 import { HISTORY_FILES } from './jepsen-store.ts';
 import { readHead } from './text-blocks.ts';
 
 export interface JepsenRun {
-  /** The options of the logged command line. */
+  /** The options in the log of the run. */
   readonly workload?: string | undefined;
   readonly consistencyModels?: readonly string[] | undefined;
+  /** The further options that affect the verdict of the original tool, with their values. */
+  readonly checkerOptions?: Readonly<Record<string, string>> | undefined;
   /** The path of the `history.txt` beside a `history.edn`, which may have results that the latter omits. */
   readonly textForm?: string | undefined;
   /** The name of the `history.edn` beside a text form, which may mark the final reads. */
@@ -35,18 +39,60 @@ export async function findJepsenRun(history: string): Promise<JepsenRun | undefi
   };
 }
 
-/** Jepsen logs its command line, whereas `hermes maelstrom test` logs its options as JSON. */
+/** The options of Jepsen's and Maelstrom's tests that change what is checked. */
+const CHECKER_OPTIONS =
+  'availability isolation anomalies linearizable? linearizable-keys? sequential-keys? wfr-keys? negative-balances?'.split(
+    ' ',
+  );
+/** Jepsen prints the whole test, including its generator. */
+const LOG_HEAD_BYTES = 1 << 20;
+
+/** The test map has the options after their defaults were applied. The command line supplies those that it lacks. */
 async function readOptions(log: string): Promise<JepsenRun> {
   // The history can be checked without its log, so an unreadable one is no error.
-  const text = await readHead(log).catch(() => '');
-  const head = stripVTControlCharacters(text);
+  const head = stripVTControlCharacters(await readHead(log, LOG_HEAD_BYTES).catch(() => ''));
   const [, command = ''] = /jepsen\.core\W+Command line:\s*\n(.*)/.exec(head) ?? [];
-  const [, json = ''] = /jepsen\.core: Running test: (\{".*)/.exec(head) ?? [];
-  const workload = findOption(command, '-w|--workload') ?? /"workload":"(.*?)"/.exec(json)?.[1];
-  const models =
-    findOption(command, '--(?:expected-)?consistency-models?') ??
-    /"consistencyModels":\[(.*?)\]/.exec(json)?.[1];
-  return { workload, consistencyModels: models?.match(/[\w+-]+/g) ?? undefined };
+  const resolve = parseTestMap(head);
+  const find = (...names: string[]): string | undefined =>
+    names.map(resolve).find(Boolean) ?? findOption(command, names.map(toFlagPattern).join('|'));
+  const models = find(
+    'expected-consistency-model',
+    'consistency-models',
+    'consistency-model',
+    'expected-consistency-models',
+  );
+  const checkerOptions = CHECKER_OPTIONS.flatMap((name) => {
+    const value = find(name);
+    // The expected model is derived from the isolation level.
+    const isCovered = name === 'isolation' && models !== undefined;
+    return value === undefined || value === 'false' || isCovered ? [] : [[name, value] as const];
+  });
+  return {
+    workload: find('workload'),
+    consistencyModels: models?.match(/[\w+-]+/g) ?? undefined,
+    checkerOptions: Object.fromEntries(checkerOptions),
+  };
+}
+
+/** Returns a function that looks up an option. Jepsen logs the test as EDN, and `hermes maelstrom test` as JSON. */
+function parseTestMap(head: string): (name: string) => string | undefined {
+  const [, text = ''] = /jepsen\.core\W+Running test:\s*(\{.*)/s.exec(head) ?? [];
+  const json = parseRecord(text.split('\n', 1)[0] as string);
+  const edn = json === undefined ? parseFormAt(text)?.form : undefined;
+  return (name) => {
+    const camelCase = name.replaceAll(/-(.)/g, (_, letter: string) => letter.toUpperCase());
+    const value = edn instanceof EdnMap ? edn.get(name) : json?.[camelCase];
+    // A value with spaces is the printed form of an object, such as a function.
+    const words = [value].flat();
+    const isPlain = words.every(
+      (word) => /^[\w.+-]+$/.test(String(word)) && word !== null && word !== undefined,
+    );
+    return isPlain && words.length > 0 ? words.join(', ') : undefined;
+  };
+}
+
+function toFlagPattern(name: string): string {
+  return name === 'workload' ? '-w|--workload' : `--${RegExp.escape(name)}`;
 }
 
 /** Returns the value of an option without its quotes. If the option is repeated, the last value applies, as in Jepsen. */

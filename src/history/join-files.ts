@@ -1,5 +1,4 @@
 /** Reads the files that the clients of one run have written, and recognizes files that may belong together. */
-import { stat } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { type ColumnMap, type Part, rejectUnjoinable, shareClients } from './import/importer.ts';
 import { type ReadOptions, parseHistory, readHistory } from './read.ts';
@@ -10,7 +9,7 @@ export async function readParts(paths: readonly string[], options: ReadOptions):
   const areNamesDistinct = new Set(paths.map((path) => basename(path))).size === paths.length;
   const parts: Part[] = [];
   for (const path of paths) {
-    if ((await stat(path).catch(() => undefined))?.size === 0) continue;
+    if ((await readHead(path).catch(() => undefined)) === '') continue;
     const name = areNamesDistinct ? basename(path) : path;
     const part = { ...(await readHistory(path, { ...options, isPart: true })), name };
     rejectUnjoinable(part);

@@ -1,5 +1,4 @@
 /** The interface through which `HistoryParser` has the records of a history without a header converted to events. */
-import type { History } from './event.ts';
 import type { EventClock } from './event-clock.ts';
 import type { RecordSink } from './formats/record-sink.ts';
 
@@ -23,6 +22,4 @@ export interface RecordImporter {
   accept(record: Json, text: string, line: number, clock: EventClock): boolean;
   /** Yields the events that were held back, in order, and then reports how the records were converted. */
   release(sink: RecordSink): Iterable<LocatedRecord>;
-  /** Adds the header that the operations imply. */
-  inferHeader(history: History, sink: RecordSink): History;
 }

@@ -56,7 +56,7 @@ export async function readHead(path: string, maxBytes = 1 << 16): Promise<string
     if (bytes.length < maxBytes && !last) return 0;
     text = new TextDecoder(findMarkedEncoding(bytes)).decode(bytes.subarray(0, maxBytes));
     if (bytes.length >= maxBytes)
-      text = text.slice(0, text.lastIndexOf('\n') + 1 || text.lastIndexOf('}') + 1);
+      text = text.slice(0, text.lastIndexOf('\n') + 1 || text.lastIndexOf('}') + 1 || text.length);
     return -1;
   });
   return text;

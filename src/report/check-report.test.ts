@@ -206,7 +206,8 @@ test("notes independent keys and ignored nil reads in another tool's history", a
       op(0, 'ok', 'read', '1'),
     ].join('\n'),
   );
-  const { document } = await checkArgument(file('keyed.edn'), options());
+  const lenient = options({ request: { nilRead: 'any' } });
+  const { document } = await checkArgument(file('keyed.edn'), lenient);
   expect(document).toMatchObject({ valid: true, weak: true, keys: 1 });
   expect(document.notes.slice(0, 2)).toEqual([
     'independent: yes (the values are [key value])',

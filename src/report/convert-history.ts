@@ -1,5 +1,5 @@
 /** Converts a history into the format of another tool. */
-import { needsRawValues, requestedCheckers } from '../checkers/check-names.ts';
+import { requestedCheckers } from '../checkers/check-names.ts';
 import { inferModel } from '../checkers/infer-model.ts';
 import { shellQuote } from '../base/shell-quote.ts';
 import { UserError } from '../base/user-error.ts';
@@ -51,8 +51,7 @@ export async function convertHistory(
   };
   const reading = new Reading(assumptions);
   const input = await readHistory(job.path, { map: job.map, ...orderChoices(reading) });
-  const isLiteral = input.hasHeader || needsRawValues(requestedCheckers(input.history.header));
-  const conversion: Conversion = isLiteral ? input : importForConversion(input, job, reading);
+  const conversion: Conversion = input.hasHeader ? input : importForConversion(input, job, reading);
   const converted = conversion.history;
   const lines = serializeHistory(converted, format);
   await writeAtomically(

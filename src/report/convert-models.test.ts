@@ -91,8 +91,10 @@ test.each([...new Set([...OBJECTS.keys(), ...CONVERTIBLE])])(
     const write = object ? benchmark(title) : (WRITERS[title] ?? appends(false));
     const job =
       flag === '--model' ? { model: name, request: {} } : { request: { checkers: [name] } };
+    const assumptions =
+      /^set(?:-full)?$/.test(title) && flag !== '--model' ? { 'final-reads': 'yes' } : undefined;
     const check = async (path: string): Promise<unknown> =>
-      (await checkJob({ ...job, path })).verdict.valid;
+      (await checkJob({ ...job, path, assumptions })).verdict.valid;
     const original = join(store, 'original');
     const verdicts = new Set<unknown>();
     for (let i = 0; i < cases(2, 2); i++) {

@@ -30,7 +30,7 @@ test('reports both properties and linearizability', () => {
 });
 
 test('shows an anomaly with its operations and metrics', () => {
-  const verdict = checkHistory(LOST, { checkers: ['set'] });
+  const verdict = checkHistory(LOST, { checkers: ['set'], lastReadsFinal: true });
   const text = verdictText({ verdict, history: LOST });
   expect(text).toContain('✘ invalid   key 1: lost');
   expect(text).toMatch(/append 1 \(event 0\)\s+was\s+acknowledged/);

@@ -7,7 +7,6 @@ import { DEFAULT_CHECKERS, hasCustomChecks, repeatsFinalReads } from '../check-n
 import type { CheckProgress } from '../linearizable.ts';
 import type { ColumnarHistory } from '../../history/columnar/columnar-history.ts';
 import { readEvents, readColumnar } from '../../history/read-columnar.ts';
-import { isConvergent } from '../../history/import/importer.ts';
 import { isMaelstromRun } from '../../history/maelstrom-run.ts';
 import { converterFor } from '../../history/conventions/canonical-text.ts';
 import { parseAlternativeSyntax } from './initial-values.ts';
@@ -16,7 +15,7 @@ import { type Txns, isTxnKind } from '../../history/columnar/txns.ts';
 import { RegisterCheck, modelNote } from './check-registers.ts';
 import type { Helpers } from './parallel-keys.ts';
 import { describeReading, withoutOrder } from './interpretation-notes.ts';
-import { selectModels, selectWorkload } from './logged-options.ts';
+import { isConvergent, selectModels, selectWorkload } from './logged-options.ts';
 import { OutcomeTally } from './outcome-tally.ts';
 import { isPath } from './user-modules.ts';
 import { decline, Declined } from '../decline.ts';
@@ -89,7 +88,15 @@ async function checkFast(
   if (history.numbersAsText > 0 && isMaelstromRun(path))
     decline('numbers and numeric strings differ in a Maelstrom run');
   const { txns } = history;
-  return txns === undefined ? registerCheck.finish(history) : checkTransactions(job, history, txns);
+  if (txns !== undefined) return checkTransactions(job, history, txns);
+  const strict = await registerCheck.finish(history);
+  if (strict.verdict.valid === true || !registerCheck.assumesNilIsAbsent) return strict;
+  const lenientJob: CheckJob = { ...job, request: { ...request, nilRead: 'any' } };
+  const lenient = await checkFast(lenientJob, onProgress, helpers, onUnsupportedLine);
+  const { valid } = lenient.verdict;
+  if (valid !== false && valid !== strict.verdict.valid)
+    decline('the verdict depends on the reads of nil');
+  return lenient;
 }
 
 async function checkTransactions(

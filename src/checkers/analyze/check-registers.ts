@@ -40,6 +40,8 @@ export class RegisterCheck implements PartConsumer {
   #workers = 1;
   /** The number of keys skipped because there are already too many anomalies to explain. */
   #skippedKeys = 0;
+  /** Whether reads of nil were taken to show an absent key, although they may have no result. */
+  assumesNilIsAbsent = false;
 
   constructor(
     job: CheckJob,
@@ -137,9 +139,11 @@ export class RegisterCheck implements PartConsumer {
     if (history.resultsElsewhere) decline('the responses are in a separate field');
     const startTime = performance.now();
     const keysDone = this.#summary?.keys ?? 0;
-    const onProgress = ({ done, of, ...progress }: CheckProgress): void =>
+    this.assumesNilIsAbsent ||= this.#isNilReadAmbiguous(history);
+    const onProgress = ({ done, of, found, ...progress }: CheckProgress): void =>
       this.#onProgress({
         ...progress,
+        ...(found && !this.assumesNilIsAbsent && { found }),
         done: keysDone + done,
         of: Math.max(of, history.allKeys ?? 0),
       });
@@ -153,12 +157,18 @@ export class RegisterCheck implements PartConsumer {
     return [this.#summary, check];
   }
 
+  #isNilReadAmbiguous({ header, nils, nilRead }: ColumnarHistory): boolean {
+    const stated = this.#job.request.nilRead ?? headerNilRead(header);
+    return stated === undefined && nilRead === 'any' && nils > 0;
+  }
+
   #buildRequest(history: ColumnarHistory) {
     const { request, model, verdictOnly = false } = this.#job;
     const stringKv = isStringKv(history, model);
+    const byFormat = this.#isNilReadAmbiguous(history) ? 'unset' : history.nilRead;
     const nilRead = stringKv
       ? 'unset'
-      : (request.nilRead ?? headerNilRead(history.header) ?? history.nilRead);
+      : (request.nilRead ?? headerNilRead(history.header) ?? byFormat);
     const checkRequest = {
       ...request,
       ...(model !== undefined && { model }),

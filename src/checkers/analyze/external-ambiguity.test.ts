@@ -294,7 +294,7 @@ test('treats an empty list as a read of a set', async () => {
   expect(await checkText(toRows([1]))).toMatch(
     /^true\n[^]*write as add .*override with --model register/,
   );
-  expect(await checkText(toRows([]))).toMatch(/^false/);
+  expect(await checkText(toRows([]), { assumptions: { 'final-reads': 'yes' } })).toMatch(/^false/);
 });
 
 describe('two-element values', () => {

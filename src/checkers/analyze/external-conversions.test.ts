@@ -47,7 +47,7 @@ describe('a read that returns a set', () => {
 describe('the arguments of reads', () => {
   test.each([
     ['a repeated argument', edn('0 write 5', '1 read 5 -> [5 ["5b" "5a"]]')],
-    ['ranges of a set', edn('0 add 1', '1 read 0 -> [1]', '0 add 11', '1 read 10 -> [11]')],
+    ['ranges of a set', edn('0 add 1', '1 read 0 -> [1]', '0 add 11', '1 final-read 10 -> [11]')],
     ['versions', edn('0 write 10', '0 write 20', '1 read 1 -> 10', '1 read 2 -> 20')],
     ['another name', edn('0 put 10', '0 put 20', '1 get 1 -> 10', '1 get 2 -> 20')],
   ])('may select their results: %s', async (_, text) => {
@@ -59,7 +59,7 @@ describe('the arguments of reads', () => {
   });
 
   test.each([
-    ['a placeholder', false, edn('0 write 5', '0 write 6', '0 write 7', '1 read 0 -> [5 7]')],
+    ['a placeholder', false, edn('0 write 5', '0 write 6', '0 write 7', '1 read 0 -> [5 8]')],
     ['the results', false, edn('0 write 5', '0 write 6', '1 read 6', '1 read 5')],
     ['request IDs', true, edn('0 write 5', '0 write 6', '1 read 1 -> [5 6]', '1 read 2 -> [5 6]')],
     [

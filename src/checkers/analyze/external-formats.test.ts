@@ -169,7 +169,7 @@ test.each(Object.entries(FORMATS))('%s', async (name, format) => {
     const timedOut = r.pick(['unknown', 'unknown', 'failed'] as const);
     const text = format(run(r, sound).map(randomConventions(r)));
     writeFileSync(path, text);
-    const job: CheckJob = { path, request: {}, timedOut };
+    const job: CheckJob = { path, request: { nilRead: 'unset' }, timedOut };
     const columnar = await readColumnar(path, { timedOut });
     const which = `${i}: ${text.slice(0, 600)}`;
     for (const each of [columnar, blocksToColumns(blocks(r, text), { timedOut })]) {

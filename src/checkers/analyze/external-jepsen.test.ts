@@ -141,8 +141,9 @@ describe('gives the same verdict for every file that Jepsen writes for a run', (
       ['1', 'ok', 'read', seen],
     ]),
   ]);
-  test.each(Object.entries(silent))('ignores a read of nil: %s', async (name, text) => {
-    const result = await checkText(text, {}, name);
+  test.each(Object.entries(silent))('may ignore a read of nil: %s', async (name, text) => {
+    expect(await checkText(text, {}, name)).toMatch(/^unknown\n.*valid with --nil-read any/);
+    const result = await checkText(text, { request: { nilRead: 'any' } }, name);
     expect(result).toMatch(/^true/);
     expect(result).toContain('nil-read: any (1 read of nil is ignored)');
   });

@@ -366,7 +366,13 @@ describe('kinds of objects', () => {
       false,
     ],
     ['a set that converges', set('#{1}', '#{1 2}'), 'unknown'],
-    ['a set that loses an element', set('#{1 2}', '#{1}'), false],
+    ['a set that may lose an element', set('#{1 2}', '#{1}'), 'unknown'],
+    [
+      'the same with final reads',
+      set('#{1 2}', '#{1}'),
+      false,
+      { assumptions: { 'final-reads': 'yes' } },
+    ],
     ['a set that is read as nil', set('nil'), 'unknown', { request: { checkers: ['set'] } }],
     [
       'the same after a full read',

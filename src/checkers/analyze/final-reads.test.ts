@@ -276,8 +276,15 @@ describe.each([
     checkText(format(operations), { request: { checkers: [checker] } });
 
   test.each<[string, Operation[]]>([
-    ['the last read, if none was stale', [update(1), read()]],
-    ['two reads before an update, if none was stale', [update(1), read(), read(), update(2)]],
+    ['the last read', [update(1), read()]],
+    ['two reads before an update', [update(1), read(), read(), update(2)]],
+  ])('takes %s as final only in a queue, if none was stale', async (_, operations) => {
+    expect(await check(...operations)).toMatch(
+      f === 'add' ? /^unknown\n.*final-reads=yes/ : /^false\nlost .*taken as the final one/,
+    );
+  });
+
+  test.each<[string, Operation[]]>([
     ['a read after a pause', [...stale, { ...lacking, pause: 10 }]],
     ['a read after three times the lag', [...slow, { ...lacking, pause: 6.5 }]],
     [
@@ -422,7 +429,7 @@ test('a poll that timed out excuses a skipped message only if it may have consum
   expect(await checkText(format([...sends, timeout, poll]))).toMatch(/^unknown/);
 });
 
-test('set compares the unmarked final reads of several nodes, although no pause precedes them', async () => {
+test('set compares the last reads of several nodes, if they are assumed to be final', async () => {
   const check = (first: number[]): Promise<string> => {
     const reads = [first, [1, 2]].map((result, i) => ({
       process: 1 + i,
@@ -432,7 +439,8 @@ test('set compares the unmarked final reads of several nodes, although no pause 
       fields: { node: `n${1 + i}` },
     }));
     const adds = [1, 2].map((element) => ({ process: 0, ...add(element) }));
-    return checkText(format([...adds, ...reads]), { request: { checkers: ['set'] } });
+    const assumptions = { 'final-reads': 'yes' };
+    return checkText(format([...adds, ...reads]), { request: { checkers: ['set'] }, assumptions });
   };
   expect(await check([1, 2])).toMatch(/^true/);
   expect(await check([1])).toMatch(/^false\nlost/);

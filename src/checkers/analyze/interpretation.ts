@@ -1,6 +1,6 @@
 /** The result of preparing a history for its check, and the steps that recorded and imported histories share. */
 import type { Value } from '../../base/operation.ts';
-import type { History } from '../../history/event.ts';
+import type { History, HistoryEvent } from '../../history/event.ts';
 import { type Independent, everyInvocation, splitKeys } from '../../history/independent.ts';
 import { withInitialWrites } from '../../history/initial-writes.ts';
 import { surveyEvents } from '../../history/survey.ts';
@@ -119,8 +119,8 @@ export function assumeLastReadsFinal(
 }
 
 /**
- * Only Knossos's registers let nil match any value. From a set, a list or a counter, nil means either that it was empty
- * or that the client recorded no result.
+ * Jepsen's clients record nil both for an absent key and for a read without a result, which Knossos lets match any value.
+ * That convention alone would pass a register that has lost its data.
  */
 export function chooseNilRead(
   { events }: History,
@@ -128,12 +128,15 @@ export function chooseNilRead(
   reading: Reading,
 ): 'any' | 'unset' {
   const { names, nilReads } = surveyEvents(events);
-  if (byFormat === 'unset' || !(names.has('add') || names.has('append'))) return byFormat;
-  const answers = nilReads === 0 ? (['unset'] as const) : (['unset', 'any'] as const);
+  const isRegister = !names.has('add') && !names.has('append');
+  if (byFormat === 'unset' || nilReads === 0) return isRegister ? byFormat : 'unset';
+  const hasResult = ({ type, f, value }: HistoryEvent): boolean =>
+    type === 'ok' && f === 'read' && value !== null;
   return reading.choose({
     id: 'nil-read',
-    answers,
-    isStrictFirst: true,
+    answers: ['unset', 'any'],
+    // If no read has a result, ignoring them may leave nothing to check, so a pass does not carry over.
+    isStrictFirst: !isRegister || events.some(hasResult),
     flag: (answer) => `--nil-read ${answer}`,
   });
 }

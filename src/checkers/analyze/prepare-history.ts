@@ -15,7 +15,6 @@ import { completeResults, importForCheck } from './import/importer.ts';
 import {
   applyInitialValues,
   assumeLastReadsFinal,
-  chooseNilRead,
   getKeyOptions,
   type Interpretation,
   isRaw,
@@ -46,7 +45,6 @@ export async function prepareHistory(
     map,
     timedOut,
     onRead,
-    workload: job.jepsenRun?.workload,
     ...orderChoices(reading),
   };
   const recorded =
@@ -97,7 +95,7 @@ function takeLiterally(read: ReadHistory, job: CheckJob, reading: Reading): Inte
     initials,
     model: job.model,
     request: withCausalModel(job.request, history),
-    nilRead: job.request.nilRead ?? chooseNilRead(history, read.nilRead, reading),
+    nilRead: job.request.nilRead ?? read.nilRead,
     split: normalized.split,
     notes: [...read.notes, ...normalized.notes, ...notes],
   };

@@ -12,8 +12,6 @@ export interface ElementReads {
   /** The last read in the list that contains the element, and the last one that lacks it. */
   readonly lastPresent: Int32Array;
   readonly lastAbsent: Int32Array;
-  /** Whether a read lacks an element that had been acknowledged or read, although the next one or a concurrent one contains it. */
-  readonly hasStaleRead: boolean;
   /** The reads that contain some values more often than they had been added, with those values. */
   readonly surplus: readonly (readonly [Call, readonly Value[]])[];
 }
@@ -24,28 +22,17 @@ export function trackElements(set: SetHistory, reads: readonly Call[]): ElementR
   const lastPresent = allocate(Int32Array, size).fill(NONE);
   const lastAbsent = allocate(Int32Array, size).fill(NONE);
   const surplus: [Call, Value[]][] = [];
-  let hasStaleRead = false;
-  const wasKnown = (element: number, { call }: Call): boolean =>
-    (set.acknowledgedAt[element] as number) < call ||
-    (reads[firstPresent[element] as number] as Call).ret < call;
   reads.forEach((read, position) => {
     const values = set.scan(read, (element) => {
       const first = firstPresent[element] as number;
       if (first === NONE || read.ret < (reads[first] as Call).ret) firstPresent[element] = position;
-      if ((lastPresent[element] as number) < position - 1) {
-        lastAbsent[element] = position - 1;
-        hasStaleRead ||= wasKnown(element, reads[position - 1] as Call);
-      }
+      if ((lastPresent[element] as number) < position - 1) lastAbsent[element] = position - 1;
       lastPresent[element] = position;
     });
     if (values.length > 0) surplus.push([read, values]);
   });
   lastPresent.forEach((position, element) => {
-    if (position === reads.length - 1) return;
-    lastAbsent[element] = reads.length - 1;
-    if (position === NONE) return;
-    const next = reads[position + 1] as Call;
-    hasStaleRead ||= next.call < (reads[position] as Call).ret && wasKnown(element, next);
+    if (position !== reads.length - 1) lastAbsent[element] = reads.length - 1;
   });
-  return { firstPresent, lastPresent, lastAbsent, hasStaleRead, surplus };
+  return { firstPresent, lastPresent, lastAbsent, surplus };
 }

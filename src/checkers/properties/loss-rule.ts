@@ -63,10 +63,13 @@ export function inferLossRule(
         ' No operation is marked as final and no read was stale, so the last read was taken as the final one.',
     };
   const quietNs = createQuietTimer(updates, calls);
-  let pauseNs = Math.max(PAUSE.ns, PAUSE.intervals * meanIntervalNs(updates));
   const recoveryNs = Number(calls.header['recoveryNs'] ?? Infinity);
-  const isFinal = (read: Call): boolean => quietNs(read) >= Math.min(pauseNs, recoveryNs);
-  if (reads.some(isFinal)) pauseNs = Math.max(pauseNs, PAUSE.lags * staleness.longestLagNs());
+  const shortestPauseNs = Math.max(PAUSE.ns, PAUSE.intervals * meanIntervalNs(updates));
+  // Measuring the lag takes a pass over the history, which is needless if no read follows even the shortest pause.
+  const hasPause = reads.some((read) => quietNs(read) >= Math.min(shortestPauseNs, recoveryNs));
+  const lagNs = hasPause ? staleness.longestLagNs() : 0;
+  const pauseNs = Math.min(Math.max(shortestPauseNs, PAUSE.lags * lagNs), recoveryNs);
+  const isFinal = (read: Call): boolean => quietNs(read) >= pauseNs;
   const caveat =
     ' No operation is marked as final, so a read after a pause without updates or faults was taken as the final one.';
   // A final read, even one that failed, shows that the earlier ones were not final. It says nothing about a concurrent one.

@@ -20,6 +20,8 @@ function found(name: string, text: string, header = {}): [string, readonly numbe
   return verdict.valid === false ? verdict.anomalies.map((a) => [a.type, a.operations]) : [];
 }
 
+const FINAL = { lastReadsFinal: true };
+
 const SET = `
   0 invoke append 1
   0 ok append 1
@@ -38,7 +40,7 @@ describe('set', () => {
   });
 
   test('detects lost, unexpected and duplicate elements', () => {
-    expect(found('set', `${SET}\n2 invoke read\n2 ok read [3,2,2]`)).toEqual([
+    expect(found('set', `${SET}\n2 invoke read\n2 ok read [3,2,2]`, FINAL)).toEqual([
       ['lost', [0, 6]],
       ['unexpected', [4, 6]],
       ['duplicate', [2, 6]],
@@ -79,9 +81,9 @@ describe('set-full', () => {
   });
 
   test('reports an element that never reappears as lost', () => {
-    expect(found('set-full', `${FOLLOWED} []`)).toEqual([['lost', [0, 4]]]);
+    expect(found('set-full', `${FOLLOWED} []`, FINAL)).toEqual([['lost', [0, 4]]]);
     const seen = '0 invoke add 1\n1 invoke read\n1 ok read [1]\n1 invoke read\n1 ok read []';
-    expect(found('set-full', seen)).toEqual([['lost', [1, 3]]]);
+    expect(found('set-full', seen, FINAL)).toEqual([['lost', [1, 3]]]);
   });
 
   test('handles elements that are never read', () => {

@@ -26,16 +26,15 @@ export interface DecidingReads extends Pick<LossRule, 'ambiguous' | 'caveat'> {
   readonly confirming: readonly Call[];
 }
 
-/** `staleReads` in the header states that reads may be stale even if the history has no example. */
-export function observeStaleness(
-  calls: Calls,
-  showsStaleRead = (set: SetHistory): boolean => trackElements(set, set.reads).hasStaleRead,
-): Staleness {
-  let isStale: boolean | undefined = calls.header['staleReads'] === true || undefined;
+/**
+ * A set may lag even if no read shows it, because the history may end before the first stale read catches up. Only a system
+ * that promises linearizability needs no time to converge, so its runs neither pause nor mark their final reads.
+ */
+export function observeStaleness(calls: Calls): Staleness {
   let lagNs: number | undefined;
   const measure = (set: SetHistory): number => measureLag(set, listLastReads(observe(set))) ?? 0;
   return {
-    mayBeStale: () => (isStale ??= Array.from(readSets(calls), showsStaleRead).includes(true)),
+    mayBeStale: () => calls.header.checks?.includes('linearizable') !== true,
     longestLagNs: () =>
       (lagNs ??= Array.from(readSets(calls), measure).reduce((a, b) => Math.max(a, b))),
   };
@@ -54,10 +53,7 @@ export function findDecidingReads(
   const marks = findMarks(calls, reads);
   if (marks !== undefined)
     return { ...marks, finals: listLastByClient(set, marks), confirming: [] };
-  // A system that promises linearizability needs no time to converge, so its runs neither pause nor mark their final reads.
-  const isLinearizable = calls.header.checks?.includes('linearizable') === true;
-  const mayBeStale = (): boolean => !isLinearizable && staleness.mayBeStale();
-  const rule = inferLossRule(calls, { updates, reads }, { ...staleness, mayBeStale });
+  const rule = inferLossRule(calls, { updates, reads }, staleness);
   // Without a pause, only its position shows that a read is final, so a later one that failed may be the real one.
   const failures = reads.filter((read) => rule.confirmingReads < Infinity && !isOk(read));
   const lastFailure = new Map(failures.map(({ invoke, call }) => [invoke.node, call]));
@@ -69,7 +65,7 @@ export function findDecidingReads(
     finals,
     ambiguous: rule.ambiguous.filter(isOk),
     confirming: canConfirm ? set.reads.slice(-rule.confirmingReads) : [],
-    caveat: isLinearizable ? '' : rule.caveat,
+    caveat: staleness.mayBeStale() ? rule.caveat : '',
   };
 }
 

@@ -31,7 +31,6 @@ import {
   explainUnproved,
   findDecidingReads,
   listMutableReads,
-  measureLag,
   observeStaleness,
   trackAbsences,
 } from './set-losses.ts';
@@ -57,7 +56,7 @@ export const setProperty: Property = {
     let keys = 0;
     let unread: string | undefined;
     let ambiguity: string | undefined;
-    const staleness = observeStaleness(calls, showsStaleRead);
+    const staleness = observeStaleness(calls);
     for (const set of readSets(calls)) {
       const deciding = findDecidingReads(calls, set, staleness);
       const { acknowledged, recovered, ...doubts } = checkFinalReads(set, deciding, findings);
@@ -111,14 +110,6 @@ function injectViolations(calls: Calls): Calls[] {
     return [lost, withResult(assumed, read, { value })];
   }
   return [];
-}
-
-/** If the last reads of several nodes disagree, that shows the loss on one node, and not that reads are stale. */
-function showsStaleRead(set: SetHistory): boolean {
-  const last = listLastByNode(set);
-  if (last.length < 2) return trackElements(set, set.reads).hasStaleRead;
-  const earlier = set.reads.filter((read) => !last.includes(read));
-  return trackElements(set, earlier).hasStaleRead || measureLag(set, last) !== undefined;
 }
 
 /** Returns the last read on each node after the last acknowledgment, or else the last read overall. */

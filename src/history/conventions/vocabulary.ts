@@ -3,7 +3,7 @@ import type { EventType } from '../event.ts';
 
 const EVENT_TYPE_SYNONYMS: Readonly<Record<EventType, string>> = {
   invoke: 'invoke invocation call start begin request req',
-  ok: 'ok return response success complete completed end finish finished done committed true res reply wahr vrai',
+  ok: 'ok return response success complete completed end finish finished done committed true res resp reply wahr vrai',
   fail: 'fail failed failure aborted rolled_back rejected failed_precondition false falsch faux',
   info: 'info unknown timeout timedout timed_out deadline_exceeded indeterminate unavailable cancelled error',
 };

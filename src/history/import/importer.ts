@@ -10,7 +10,7 @@ import type { FormatReader } from '../formats/format-reader.ts';
 import { isEtcdOperations } from '../formats/etcd-operations.ts';
 import { HistoryParser, type ReadHistory } from '../history-parser.ts';
 import type { TimeoutPolicy } from '../timed-out.ts';
-import { EventImporter, type Ordering, type RunContext } from './normalize/event-importer.ts';
+import { EventImporter, type Ordering } from './normalize/event-importer.ts';
 import { createFormatReader, SUPPORTED_FORMATS } from './readers/format-readers.ts';
 import { detectFileFormat, type Format } from './readers/sniff.ts';
 import { rejectContainer } from './readers/unsupported-containers.ts';
@@ -27,12 +27,13 @@ export {
   rejectUnjoinable,
   shareClients,
 } from './join-histories.ts';
-export { isConvergent } from './normalize/default-checkers.ts';
 export { type Order, OutOfOrder } from './rows/reorder.ts';
 export { type ColumnMap, parseColumnMap } from './rows/fields.ts';
 export type { ChooseTies, Ordering };
 
-export interface ImportOptions extends RunContext {
+export interface ImportOptions {
+  /** Whether the file is one of several of a run, so that only the times order its events. */
+  readonly isPart?: boolean;
   /** Maps fields to the columns of a table. By default, the mapping is inferred from the first row. */
   readonly map?: ColumnMap | undefined;
   /** How to interpret a failure that reports a timeout. By default, it is a definite failure. */
@@ -48,15 +49,15 @@ const SNIFF_BYTES = 4096;
 export function createImportReader(
   path: string,
   firstBlock: Buffer,
-  { map, timedOut, chooseTies, ...context }: ImportOptions,
+  { map, timedOut, chooseTies, isPart = false }: ImportOptions,
   order: Ordering,
 ): FormatReader {
   const format = detectFormat(firstBlock.toString('utf8', 0, SNIFF_BYTES), path, map);
   const external = format !== 'jsonl' && format !== 'reformatted';
   // The standard fields define `time` as the order of events, so the order of the lines is not an alternative.
-  const isByTime = !external || context.isPart === true;
+  const isByTime = !external || isPart;
   const ordering: Ordering = typeof order === 'function' && isByTime ? () => 'time' : order;
-  const importer = new EventImporter(timedOut, ordering, context);
+  const importer = new EventImporter(timedOut, ordering, isPart);
   const parser = new HistoryParser({ name: basename(path), external, importer, chooseTies });
   return createFormatReader(format, parser, map);
 }

@@ -91,9 +91,10 @@ export function canCheck(workload: Workload, promises: readonly string[]): boole
   return checks.some((name) => name !== 'stats') && !checks.includes('linearizable');
 }
 
-/** Whether the `set` checker runs in a mode that allows stale reads. It takes a stale final read for a lost element. */
+/** Whether a set checker runs in a mode that allows stale reads. It takes a stale final read for a lost element. */
 export function needsReplicationWait({ checks }: Pick<HistoryHeader, 'checks'>): boolean {
-  return Array.isArray(checks) && checks.includes('set') && !checks.includes('linearizable');
+  if (!Array.isArray(checks) || checks.includes('linearizable')) return false;
+  return checks.includes('set') || checks.includes('set-full');
 }
 
 /** Whether a read may miss an acknowledged update without violating the checks, although a final read could show its loss. */

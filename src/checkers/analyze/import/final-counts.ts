@@ -1,10 +1,10 @@
 /** Asks whether a counter ends with final reads, if its history has a form that cannot mark them. */
 import type { History, HistoryEvent } from '../../../history/event.ts';
-import { isConvergent } from '../../../history/import/importer.ts';
 import { surveyEvents } from '../../../history/survey.ts';
 import { requestedCheckers } from '../../check-names.ts';
 import type { CheckJob } from '../check-types.ts';
 import { FINAL_READS } from '../interpretation.ts';
+import { isConvergent } from '../logged-options.ts';
 import type { Reading } from '../reading.ts';
 
 /**

@@ -1,7 +1,6 @@
 /** Interprets a history from another tool in one reading, and chooses what it is checked for. */
 import type { History, HistoryEvent } from '../../../history/event.ts';
 import type { ReadHistory } from '../../../history/history-parser.ts';
-import { DEFAULT_CHECKER_NOTE } from '../../../history/import/normalize/default-checkers.ts';
 import { surveyEvents } from '../../../history/survey.ts';
 import { isMaelstromRun } from '../../../history/maelstrom-run.ts';
 import { requestedCheckers } from '../../check-names.ts';
@@ -15,8 +14,10 @@ import {
   isRaw,
   withCausalModel,
 } from '../interpretation.ts';
-import { selectModels, selectWorkload } from '../logged-options.ts';
+import { isOverridden, selectModels, selectWorkload } from '../logged-options.ts';
 import type { Reading } from '../reading.ts';
+import { chooseChecker } from './choose-checker.ts';
+import { withRawChecker } from './default-checkers.ts';
 import { chooseFinalCounts } from './final-counts.ts';
 import { withConditions, withOutcomes } from './interpret-operations.ts';
 import { type NormalizedHistory, normalizeHistory } from './normalize-history.ts';
@@ -50,11 +51,7 @@ export function importForCheck(read: ReadHistory, job: CheckJob, reading: Readin
   const mayBeZero =
     !isLiteral && initials === undefined && mayStartAtZero(read, { initial }) && !names.has('add');
   const start = mayBeZero ? chooseZero(history, reading) : { history, initial };
-  const isOverridden = job.model !== undefined || job.request.checkers !== undefined;
-  const notes = [
-    ...read.notes.filter((note) => !isOverridden || !note.endsWith(DEFAULT_CHECKER_NOTE)),
-    ...operations.notes,
-  ];
+  const notes = [...read.notes, ...operations.notes];
   return {
     history: start.history,
     initial: start.initial,
@@ -76,12 +73,13 @@ function interpretOperations(read: ReadHistory, job: CheckJob, reading: Reading)
     reading,
     initial: job.initials ?? job.request.initial,
   };
-  const keepsValues = isRaw(job, read.history);
+  const raw = withRawChecker(read.history, isOverridden(job));
+  const keepsValues = isRaw(job, raw.history);
   const isCustom = options.custom !== undefined;
   const normalized = keepsValues
-    ? { history: read.history, split: false, nilRead: read.nilRead, notes: [] }
+    ? { ...raw, split: false, nilRead: read.nilRead }
     : normalizeHistory(
-        { ...read, history: withOutcomes(read.history, job, reading, isCustom) },
+        { ...read, history: withOutcomes(raw.history, job, reading, isCustom) },
         options,
       );
   const isLiteral = keepsValues || isCustom;
@@ -92,15 +90,15 @@ function interpretOperations(read: ReadHistory, job: CheckJob, reading: Reading)
   const readsWholeObject = isLiteral || job.independent === 'no' || isCheckNamed(job, conditioned);
   const history = readsWholeObject ? conditioned : chooseReadArguments(conditioned, reading);
   const initialized = applyInitialValues(job, history, false);
+  const keepsNames = keepsValues || options.custom === 'model';
+  const unchanged = { history: initialized.history, notes: [] };
+  const renamed = keepsNames ? unchanged : normalizeOperations(initialized.history, model);
+  const chosen = keepsNames ? unchanged : chooseChecker(renamed.history, job, reading);
   // The `--model` flag overrides the checkers that the operations imply.
   const selected: History =
-    model === undefined ? initialized.history : { ...initialized.history, header: { hermes: 1 } };
-  const renaming =
-    keepsValues || options.custom === 'model'
-      ? { history: selected, notes: [] }
-      : normalizeOperations(selected, model);
-  const notes = [...normalized.notes, ...initialized.notes, ...renaming.notes];
-  return { ...normalized, ...initialized, history: renaming.history, notes, models, isLiteral };
+    model === undefined ? chosen.history : { ...chosen.history, header: { hermes: 1 } };
+  const notes = [normalized, initialized, renamed, chosen].flatMap((step) => step.notes);
+  return { ...normalized, ...initialized, history: selected, notes, models, isLiteral };
 }
 
 /** Returns whether the flags or the file state what kind of object the operations access. */

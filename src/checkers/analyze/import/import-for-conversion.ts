@@ -8,6 +8,8 @@ import { isMaelstromRun } from '../../../history/maelstrom-run.ts';
 import { requestedCheckers } from '../../check-names.ts';
 import type { CheckJob } from '../check-types.ts';
 import type { Reading } from '../reading.ts';
+import { chooseChecker } from './choose-checker.ts';
+import { withRawChecker } from './default-checkers.ts';
 import { withConditions, withOutcomes } from './interpret-operations.ts';
 import { type NormalizedHistory, normalizeHistory } from './normalize-history.ts';
 import { normalizeOperations } from './normalize-operations.ts';
@@ -25,10 +27,12 @@ export function importForConversion(
   job: CheckJob,
   reading: Reading,
 ): Conversion {
+  const raw = withRawChecker(input.history).history;
+  if (raw !== input.history) return { history: raw, nilRead: input.nilRead };
   const hasSets = readsSets(input.history);
   const normalized = interpret(input, job, reading);
   const { nilRead } = normalized;
-  const native = toNativeForm(normalized);
+  const native = toNativeForm(normalized, job, reading);
   const history = hasSets ? chooseSetOrder(native, reading, true) : native;
   const { header } = history;
   if (header.model !== undefined || requestedCheckers(header) !== undefined)
@@ -65,8 +69,13 @@ function interpret(input: ReadHistory, job: CheckJob, reading: Reading): Normali
  * Converts an external history to the hermes format, which uses the models' operation names, and numbers rather than
  * numeric strings.
  */
-function toNativeForm({ history: original, nilRead }: NormalizedHistory): History {
-  const { history } = normalizeOperations(original);
-  const ignoresNilReads = nilRead === 'any' && history.events.some(isNilRead);
-  return ignoresNilReads ? { ...history, header: { ...history.header, nilRead } } : history;
+function toNativeForm(
+  { history: original, nilRead }: NormalizedHistory,
+  job: CheckJob,
+  reading: Reading,
+): History {
+  const { history } = chooseChecker(normalizeOperations(original).history, job, reading);
+  if (nilRead === 'unset' || !history.events.some(isNilRead)) return history;
+  const answer = reading.choose({ id: 'nil-read', answers: ['any', 'unset'] });
+  return answer === 'any' ? { ...history, header: { ...history.header, nilRead } } : history;
 }

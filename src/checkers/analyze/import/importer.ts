@@ -4,6 +4,7 @@
  * No code outside `import/` may call any other module in it, and a history with a hermes header is never interpreted.
  */
 import { unifyForms } from '../../../history/conventions/canonical-text.ts';
+import { withEmptyDequeues } from '../../../history/conventions/empty-dequeues.ts';
 import type { History } from '../../../history/event.ts';
 import type { CheckRequest } from '../../check.ts';
 import { isRegisterOperation } from '../as-registers.ts';
@@ -32,5 +33,7 @@ export function hasNilPlaceholders(history: History): boolean {
 
 /** Returns whether the operations already have the names and forms that the models use. */
 export function hasStandardOperations(history: History): boolean {
-  return normalizeOperations(history).history === history;
+  return (
+    normalizeOperations(history).history === history && withEmptyDequeues(history) === undefined
+  );
 }

@@ -21,6 +21,8 @@ const WITHOUT_ARGUMENT = new Set(['read', 'dequeue']);
 /** Matches the prefix of a name such as `db/write`. */
 export const NAME_PREFIX = /^[\w.-]+\//;
 
+const FINAL_READ = /^final.?read$/i;
+
 /** Matches the counter operations, such as `getAndAdd`, that return the value from before the increment. */
 export const RETURNS_PREVIOUS = /^(?:getand|fetch)/;
 
@@ -47,7 +49,7 @@ export function withKnownNames(
 }
 
 /**
- * Shortens `db/write` to `write` and `final-read` to `read`. This is separate from `canonicalName`, because a custom
+ * Shortens `db/write` to `write` and `final-read` to a `read` that is marked as final. This is separate from `canonicalName`, because a custom
  * checker may depend on the original names. Returns `undefined` if there are no such names.
  */
 export function withShortNames(
@@ -55,13 +57,17 @@ export function withShortNames(
 ): { readonly history: History; readonly note: string } | undefined {
   const shortNames = new Map<string, string>();
   for (const f of surveyEvents(history.events).names) {
-    const name = f.replace(NAME_PREFIX, '').replace(/^(?:final.?read|read.?all)$/i, 'read');
+    const name = f
+      .replace(NAME_PREFIX, '')
+      .replace(FINAL_READ, 'read')
+      .replace(/^read.?all$/i, 'read');
     if (name !== f && isOperation(canonicalName(name))) shortNames.set(f, name);
   }
   if (shortNames.size === 0) return undefined;
   const events = history.events.map((event) => ({
     ...event,
     f: shortNames.get(event.f) ?? event.f,
+    ...(FINAL_READ.test(event.f) && { final: true as const }),
   }));
   const renamings = [...shortNames].map(([f, name]) => `${f} as ${name}`).toSorted();
   return {

@@ -9,6 +9,7 @@ import type { TimeoutPolicy } from '../../timed-out.ts';
 import { CsvEvents } from '../readers/csv-events.ts';
 import { detectFileFormat, isNativeJson } from '../readers/sniff.ts';
 import type { ColumnMap } from '../rows/fields.ts';
+import { createValueMap } from '../rows/value-map.ts';
 import { FormReader } from './form-reader.ts';
 import { JsonRowReader } from './json-row-reader.ts';
 import { LogReader } from './log-reader.ts';
@@ -40,6 +41,8 @@ export function createColumnarImport(
     picker,
   }: ColumnarImport,
 ): EventReader | undefined {
+  // The templates of the columnar readers copy keys and values without translating them.
+  if ([...createValueMap(map ?? {}).keys()].some((field) => field !== 'f')) return undefined;
   const format = detectFileFormat(path, prefix.slice(0, 4096), map);
   const builder = new ColumnBuilder({ external: format !== 'jsonl', independent, timedOut });
   const hasCustomFieldNames = format === 'json' && (map !== undefined || !isNativeJson(prefix));

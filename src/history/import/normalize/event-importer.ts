@@ -1,6 +1,5 @@
 /** Converts the records of a history without a header to events, and sorts them if the lines are out of order. */
 import { isObject } from '../../../base/json.ts';
-import type { History } from '../../event.ts';
 import type { EventClock } from '../../event-clock.ts';
 import { noOpenOperationMessage } from '../../event-pairer.ts';
 import type { RecordSink } from '../../formats/record-sink.ts';
@@ -9,7 +8,6 @@ import type { TimeoutPolicy } from '../../timed-out.ts';
 import { jsonRecord } from '../readers/json-events.ts';
 import type { Row } from '../rows/order-by-time.ts';
 import { parseTimestamp } from '../rows/timestamps.ts';
-import { withDefaultChecker } from './default-checkers.ts';
 import { EventNormalizer } from './event-normalizer.ts';
 import { type Order, OutOfOrder, reorder } from '../rows/reorder.ts';
 
@@ -21,25 +19,17 @@ type Json = Record<string, unknown>;
  */
 export type Ordering = 'detect' | (() => Order) | undefined;
 
-/** What is known about a history apart from its file. */
-export interface RunContext {
-  /** The name of the run's workload, if its log records one. */
-  readonly workload?: string | undefined;
-  /** Whether the file is one of several of a run, so that only the times order its events. */
-  readonly isPart?: boolean | undefined;
-}
-
 export class EventImporter implements RecordImporter {
   readonly #normalizer: EventNormalizer;
   readonly #order: Ordering;
-  readonly #context: RunContext;
+  readonly #isPart: boolean;
   /** The records that are held back until they can be sorted. */
   readonly #unsorted: Row[] = [];
 
-  constructor(timedOut: TimeoutPolicy = 'failed', order?: Ordering, context: RunContext = {}) {
+  constructor(timedOut: TimeoutPolicy = 'failed', order?: Ordering, isPart = false) {
     this.#normalizer = new EventNormalizer(timedOut);
     this.#order = order;
-    this.#context = context;
+    this.#isPart = isPart;
   }
 
   get annotations(): ReadonlySet<string> {
@@ -55,7 +45,7 @@ export class EventImporter implements RecordImporter {
   }
 
   accept(record: Json, text: string, line: number, clock: EventClock): boolean {
-    if (this.#context.isPart === true) delete record['index'];
+    if (this.#isPart) delete record['index'];
     if (typeof this.#order === 'function') {
       this.#unsorted.push({ record, at: parseTimestamp(record['time']), run: null, text, line });
       return false;
@@ -74,12 +64,6 @@ export class EventImporter implements RecordImporter {
       sink.reject(noOpenOperationMessage(unpaired.record), unpaired.text, unpaired.line);
     yield* this.#normalizer.deferredEvents();
     for (const note of this.#normalizer.notes()) sink.note(note);
-  }
-
-  inferHeader(recorded: History, sink: RecordSink): History {
-    const { history, notes } = withDefaultChecker(recorded, this.#context.workload);
-    for (const note of notes) sink.note(note);
-    return history;
   }
 }
 

@@ -18,6 +18,7 @@ import { LocalizedNumbers, THOUSANDS } from '../../formats/localized-numbers.ts'
 import { parsePrinted } from '../rows/printed.ts';
 import type { RecordSink } from '../../formats/record-sink.ts';
 import { Rows } from '../rows/rows.ts';
+import { createValueMap, translateCell } from '../rows/value-map.ts';
 import { isOperation, parseOutcome, parseEventType } from '../../conventions/vocabulary.ts';
 import { SEPARATORS, SPACE_SEPARATORS, splitRow } from '../../formats/csv.ts';
 
@@ -330,7 +331,7 @@ function headerlessColumns(cells: readonly string[], map: ColumnMap): FieldColum
     return undefined;
   const firstRowMatches =
     start === undefined
-      ? parseOutcome(cells[type]) !== undefined
+      ? parseOutcome(translateCell(createValueMap(map), 'type', cells[type])) !== undefined
       : looksLikeTime(cells[start] ?? '');
   return firstRowMatches ? columns : undefined;
 }

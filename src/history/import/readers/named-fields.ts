@@ -16,6 +16,7 @@ import type { RecordSink } from '../../formats/record-sink.ts';
 import { Rows } from '../rows/rows.ts';
 import { MultipleRunDetector } from '../rows/multiple-runs.ts';
 import { type ParsedCall, fromArguments, withCall } from '../rows/call-syntax.ts';
+import { translateCell } from '../rows/value-map.ts';
 import { parseEventType } from '../../conventions/vocabulary.ts';
 
 type Json = Record<string, unknown>;
@@ -49,8 +50,10 @@ export class NamedFields {
 
   /** Consumes an event from a Jepsen log, whose fields are positional. */
   logged(record: Json, text: string, line: number): void {
-    const f = this.rows.aliases.get(record['f']);
-    this.sink.record(f === undefined ? record : { ...record, f }, text, line);
+    const { valueMap } = this.rows;
+    for (const field of valueMap.keys())
+      if (field in record) record[field] = translateCell(valueMap, field, record[field]);
+    this.sink.record(record, text, line);
   }
 
   /** Returns whether the object is an event. A completion may omit the operation name. */

@@ -4,6 +4,7 @@
  */
 import { UserError } from '../../../base/user-error.ts';
 import { isOperation, parseEventType } from '../../conventions/vocabulary.ts';
+import { parseValueName } from './value-map.ts';
 
 /** The event fields, each with the column names that identify it. */
 const FIELD_COLUMN_NAMES = {
@@ -87,12 +88,12 @@ export function isSuccessColumn(name: string): boolean {
 }
 
 /**
- * The parsed value of `--map`. It maps each event field to a column name or 1-based column number, and each operation
- * to its name in the file, as in `read=0`.
+ * The parsed value of `--map`. It maps each event field to a column name or 1-based column number, and each value to
+ * its words in the file (`value-map.ts`).
  */
 export type ColumnMap = Readonly<Record<string, string>>;
 
-/** Returns the `--map` entries that assign a column to an event field, as opposed to renaming an operation. */
+/** Returns the `--map` entries that assign a column to an event field, as opposed to translating a value. */
 export function mappedColumns(map: ColumnMap): readonly (readonly [Field, string])[] {
   return Object.entries(map).filter((pair): pair is [Field, string] =>
     Object.hasOwn(FIELD_COLUMN_NAMES, pair[0]),
@@ -105,21 +106,12 @@ export function ignoredColumns({ ignore }: ColumnMap, names: readonly string[]):
   return ignore?.split(',').map((name) => (name === 'result' ? -1 : findColumn(name, names))) ?? [];
 }
 
-/** Returns the operations that `--map` renames, keyed by their name in the file. */
-export function mappedOperations(map: ColumnMap): ReadonlyMap<unknown, string> {
-  return new Map(
-    Object.entries(map).flatMap(([name, nameInFile]) =>
-      isOperation(name) ? [[nameInFile, name]] : [],
-    ),
-  );
-}
-
 /** The zero-based index of the column that holds each event field. */
 export type FieldColumns = Readonly<Partial<Record<Field, number>>> & {
   /** The event fields whose column has an ambiguous name and may therefore hold something else. */
   readonly uncertain?: ReadonlySet<Field>;
   /**
-   * Whether the columns have Jepsen's field names, in which case a read of nil matches any value, as in Jepsen's other
+   * Whether the columns have Jepsen's field names, in which case a read of nil may match any value, as in Jepsen's other
    * formats.
    */
   readonly hasJepsenNames?: boolean;
@@ -127,17 +119,20 @@ export type FieldColumns = Readonly<Partial<Record<Field, number>>> & {
 
 /** Parses a `--map` argument such as `process=client,f=op`. Throws a `UserError` if it is invalid. */
 export function parseColumnMap(text: string): ColumnMap {
-  const pairs = text.split(',').map((part) => {
-    const [, field = '', column = ''] = /^\s*(\w+)\s*=\s*(.+?)\s*$/.exec(part) ?? [];
-    if (Object.hasOwn(FIELD_COLUMN_NAMES, field) || isOperation(field) || field === 'ignore')
-      return [field, column] as const;
-    throw new UserError(
-      `--map ${part}: ${field === '' ? 'expected FIELD=COLUMN' : `unknown field "${field}"`}.`,
-      `The fields are ${FIELD_NAMES.join(', ')}. A column is given by name or by number, starting at 1. Operations can be mapped too, as in read=0, and ignore=COLUMN disregards a column.`,
-    );
-  });
-  const ignore = pairs.flatMap(([field, column]) => (field === 'ignore' ? column : [])).join();
-  return { ...Object.fromEntries(pairs), ...(ignore !== '' && { ignore }) };
+  const map: Record<string, string> = {};
+  for (const part of text.split(',')) {
+    const [, name = '', word = ''] = /^\s*(\w+(?::[^=]+?)?)\s*=\s*(.+?)\s*$/.exec(part) ?? [];
+    const field = parseValueName(name)?.field ?? name;
+    if (!Object.hasOwn(FIELD_COLUMN_NAMES, field) && name !== 'ignore')
+      throw new UserError(
+        `--map ${part}: ${field === '' ? 'expected FIELD=COLUMN' : `unknown field "${field}"`}.`,
+        `The fields are ${FIELD_NAMES.join(', ')}. A column is given by name or by number, starting at 1. Values can be mapped too, as in read=0, ok=resp or value:nil=-, and ignore=COLUMN disregards a column.`,
+      );
+    // A field has one column, whereas a value may have several words.
+    const isRepeated = Object.hasOwn(map, name) && !Object.hasOwn(FIELD_COLUMN_NAMES, name);
+    map[name] = isRepeated ? `${map[name]},${word}` : word;
+  }
+  return map;
 }
 
 /**

@@ -10,7 +10,6 @@ import {
   type Field,
   countSpareColumns,
   isSuccessColumn,
-  mappedOperations,
 } from './fields.ts';
 import type { Operation, SourceLocation, Row } from './order-by-time.ts';
 import { type Timestamp, compareTimestamps } from './timestamps.ts';
@@ -33,6 +32,7 @@ import { addRemainingFields } from './remaining-fields.ts';
 import { RowConventions } from './row-conventions.ts';
 import { RowOrder } from './row-order.ts';
 import { RowRuns } from './row-runs.ts';
+import { type ValueMap, createValueMap, translateRow } from './value-map.ts';
 import { RowTimes, type LocatedRow } from './row-times.ts';
 import { parseCall, withCall } from './call-syntax.ts';
 import { isRead, normalizeOperationName, parseOutcome } from '../../conventions/vocabulary.ts';
@@ -59,8 +59,7 @@ type SourceRow = LocatedRow & ParsedRow;
 /** Collects the rows of a table, and emits their events once all rows have been read and their order is known. */
 export class Rows {
   readonly #sink: RecordSink;
-  /** The standard operation names, keyed by their names in the file. */
-  readonly aliases: ReadonlyMap<unknown, string>;
+  readonly valueMap: ValueMap;
   readonly #map: ColumnMap;
   readonly #times: RowTimes;
   readonly #order: RowOrder;
@@ -91,7 +90,7 @@ export class Rows {
     this.#sink = sink;
     this.#times = new RowTimes(sink);
     this.#order = new RowOrder(sink, this.#times);
-    this.aliases = mappedOperations(map);
+    this.valueMap = createValueMap(map);
     this.#map = map;
   }
 
@@ -106,17 +105,18 @@ export class Rows {
   /** Consumes one table row, in which empty cells are null. */
   take(
     columns: FieldColumns,
-    cells: readonly unknown[],
+    recorded: readonly unknown[],
     text: string,
     line: number,
     names: readonly string[] = [],
   ): void {
+    const cells = translateRow(this.valueMap, columns, recorded);
     // Without an operation column, a row is a write if it has an argument.
     const isUnnamed =
       columns.f === undefined && columns.start !== undefined && 'result' in this.#map;
     const hasArgument = !/^(?:null|<nil>|-|)$/.test(cellText(cells[columns.value ?? -1] ?? null));
     const name = isUnnamed ? (hasArgument ? 'write' : 'read') : cells[columns.f ?? -1];
-    const call = this.aliases.has(name) ? undefined : parseCall(name);
+    const call = parseCall(name);
     const valueCell = cells[columns.value ?? -1] ?? null;
     // An operation name such as `write value` is not call syntax if the row's value column holds something else.
     if (call !== undefined && (valueCell === null || valueCell === (call.value ?? valueCell))) {
@@ -125,14 +125,12 @@ export class Rows {
       )
         .map(([field, reported]) => `${field}=${cellText(reported)}`)
         .join(',')}; use --map read=NAME if it is an operation name`;
-      return this.take(...withCall(columns, cells, call), text, line, names);
+      return this.take(...withCall(columns, recorded, call), text, line, names);
     }
     const client = cells[columns.process ?? -1];
     const cell: unknown =
       name ?? (isEnd(columns, cells) ? this.#currentOperation.get(client) : null) ?? null;
-    const f =
-      this.aliases.get(String(cell)) ??
-      (typeof cell === 'string' ? normalizeOperationName(cell) : cell);
+    const f = typeof cell === 'string' ? normalizeOperationName(cell) : cell;
     if (cell !== null) this.#currentOperation.set(client, cell);
     const lacksProcess = columns.process === undefined && columns.start !== undefined;
     const rowNumber = this.count++;
@@ -265,7 +263,7 @@ export class Rows {
         ? undefined
         : this.#reject(
             row,
-            `the type is ${quoteCell(cell)}; expected invoke, ok, fail or info, or a synonym.`,
+            `the type is ${quoteCell(cell)}; expected invoke, ok, fail or info. Specify what it means, as in --map ok=${cellText(cell)}.`,
           ))
     );
   }

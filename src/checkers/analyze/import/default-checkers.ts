@@ -7,46 +7,42 @@
  */
 import { plural } from '../../../base/format.ts';
 import type { Value } from '../../../base/operation.ts';
-import type { History, HistoryEvent } from '../../event.ts';
-import { itemsOf } from '../../written.ts';
-import { firstUnacknowledged, isEmptyDequeue } from '../../conventions/empty-dequeues.ts';
-import { surveyEvents } from '../../survey.ts';
-
-/** The end of the note on the selected checker, which does not apply if the user overrides that choice. */
-export const DEFAULT_CHECKER_NOTE =
-  'as in Jepsen or Maelstrom (inferred from the operations; override with --model or --checker)';
+import type { History, HistoryEvent } from '../../../history/event.ts';
+import { itemsOf } from '../../../history/written.ts';
+import {
+  firstUnacknowledged,
+  isEmptyDequeue,
+} from '../../../history/conventions/empty-dequeues.ts';
+import { surveyEvents } from '../../../history/survey.ts';
+import { isConvergent } from '../logged-options.ts';
 
 /** Maelstrom heals all faults and waits this long before its final reads. */
 const RECOVERY_NS = 10e9;
 
-/** Returns whether one of Maelstrom's workloads only has to converge, although its operations do not show that. */
-export function isConvergent(workload: string | undefined): boolean {
-  return workload === 'g-set' || workload === 'g-counter' || workload === 'pn-counter';
+export interface CheckerChoice {
+  readonly history: History;
+  readonly notes: readonly string[];
 }
 
-/**
- * Selects the checker that the original tool would use, and renames the operations for it. Other histories are returned
- * unchanged.
- */
+/** Selects a checker that needs the operations as they were recorded. This choice alone precedes their normalization. */
+export function withRawChecker(history: History, isOverridden = false): CheckerChoice {
+  return withChecker(history, findRawChecker(history.events), isOverridden);
+}
+
+/** Selects the checker that the original tool would use for normalized operations, and adapts them to it. */
 export function withDefaultChecker(
-  history: History,
+  normalized: History,
   workload?: string,
-): {
-  history: History;
-  notes: readonly string[];
-} {
+  isOverridden = false,
+): CheckerChoice {
+  const check = findChecker(normalized.events, workload);
+  const { history, notes } = withChecker(normalized, check, isOverridden);
+  if (check !== 'set-full') return { history, notes };
   const { events } = history;
-  const check = checkerFor(events, workload);
-  if (check === undefined) return { history, notes: [] };
-  const note = `checked with ${check}, ${DEFAULT_CHECKER_NOTE}`;
-  // Maelstrom's workloads allow stale reads, even if the run was cut short before it showed one.
-  const mayBeStale = isConvergent(workload) || surveyEvents(events).names.has('broadcast');
-  const stale = mayBeStale && { staleReads: true };
   const recovery = (workload === 'g-set' || workload === 'broadcast') && {
     recoveryNs: RECOVERY_NS,
   };
-  const header = { ...history.header, checks: [check], ...stale, ...recovery };
-  if (check !== 'set-full') return { history: { ...history, header }, notes: [note] };
+  const header = { ...history.header, ...recovery };
   let duplicateReads = 0;
   const plain = events.map((event): HistoryEvent => {
     if (event.f === 'broadcast') return { ...event, f: 'add' };
@@ -61,17 +57,23 @@ export function withDefaultChecker(
   const duplicateNote = `${plural(duplicateReads, 'read')} ${duplicateReads === 1 ? 'contains' : 'contain'} a duplicate element, which Maelstrom allows`;
   return {
     history: { ...history, header, events: plain },
-    notes: duplicateReads > 0 ? [note, duplicateNote] : [note],
+    notes: duplicateReads > 0 ? [...notes, duplicateNote] : notes,
   };
 }
 
-function checkerFor(
-  events: readonly HistoryEvent[],
-  workload: string | undefined,
-): string | undefined {
-  const { names: fs, microNames, hasRareField, hasOnlySuccesses } = surveyEvents(events);
-  if (fs.has('echo')) return fs.size === 1 ? 'echo' : undefined;
-  if (fs.has('generate')) return fs.size === 1 ? 'unique-ids' : undefined;
+function withChecker(
+  history: History,
+  check: string | undefined,
+  isOverridden: boolean,
+): CheckerChoice {
+  if (check === undefined) return { history, notes: [] };
+  const note = `checked with ${check}, as in Jepsen or Maelstrom (inferred from the operations; override with --model or --checker)`;
+  const header = { ...history.header, checks: [check] };
+  return { history: { ...history, header }, notes: isOverridden ? [] : [note] };
+}
+
+function findRawChecker(events: readonly HistoryEvent[]): string | undefined {
+  const { names: fs, microNames } = surveyEvents(events);
   if (['send', 'poll'].some((f) => fs.has(f) || microNames.has(f)) && events.some(isLogTransaction))
     return 'kafka';
   if (
@@ -79,7 +81,18 @@ function checkerFor(
     (fs.has('final-watch') || events.some(hasWatchLog))
   )
     return 'watch-log';
-  if (fs.has('inc') && isOnly(fs, 'inc', 'read') && isMonotonic(events)) return 'monotonic';
+  return fs.has('inc') && isOnly(fs, 'inc', 'read') && isMonotonic(events)
+    ? 'monotonic'
+    : undefined;
+}
+
+function findChecker(
+  events: readonly HistoryEvent[],
+  workload: string | undefined,
+): string | undefined {
+  const { names: fs, hasRareField, hasOnlySuccesses } = surveyEvents(events);
+  if (fs.has('echo')) return fs.size === 1 ? 'echo' : undefined;
+  if (fs.has('generate')) return fs.size === 1 ? 'unique-ids' : undefined;
   if (fs.has('transfer') && isOnly(fs, 'transfer', 'read', 'final-read')) return 'bank';
   if (isOnly(fs, 'read') && events.some(({ type, value }) => type === 'ok' && isBalances(value)))
     return 'bank';
