@@ -124,7 +124,7 @@ A fault that makes a node's disk full, slow or faulty, or crashes the node durin
 hermes fuzz --nemesis disk:full
 
 divergent, divergence
-An anomaly in which replicas hold different values for a key after all faults are healed. It is reported even if no client observed the difference. The evidence lists the value and timestamp on each node.
+An anomaly in which replicas hold different values for a key after all faults are healed, or for 10 s after an episode. It is reported even if no client observed the difference. The evidence lists the value and timestamp on each node.
 ✘ invalid   key 3: the replicas differ after all faults were healed
 
 duplicate

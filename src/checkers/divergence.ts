@@ -1,8 +1,10 @@
 /**
  * Checks whether the replicas agree at the end of a run. After the last fault is healed, every key is read on every
  * node (`FinalSample`). Replicas that hold different values, or the same value with different timestamps, have
- * diverged, whether or not a client noticed.
+ * diverged, whether or not a client noticed. A run also records a difference that has persisted after an episode.
  */
+import { formatSeconds } from '../base/format.ts';
+import { given } from '../base/given.ts';
 import type { FinalSample } from '../history/event.ts';
 import type { Anomaly } from './verdict.ts';
 
@@ -16,8 +18,18 @@ export interface Divergence {
   }[];
 }
 
+/** Compares the samples of each episode, and those of the end. Only the latter must cover every key on every node. */
+export function checkDivergence(samples: readonly FinalSample[]): Divergence {
+  const comparisons = Map.groupBy(samples, ({ episode }) => episode);
+  const results = new Map(Array.from(comparisons, ([episode, own]) => [episode, compare(own)]));
+  return {
+    anomalies: [...results.values()].flatMap(({ anomalies }) => anomalies),
+    notServed: results.get(undefined)?.notServed ?? [],
+  };
+}
+
 /** Compares all nodes that appear in the samples. Only the last sample for each key and node counts. */
-export function checkDivergence(final: readonly FinalSample[]): Divergence {
+function compare(final: readonly FinalSample[]): Divergence {
   const nodes = [...new Set(final.map((s) => s.node))];
   const anomalies: Anomaly[] = [];
   const notServed: Divergence['notServed'][number][] = [];
@@ -56,11 +68,12 @@ function findDivergence(
   );
   const difference =
     values.size < 2 ? 'the same value with different timestamps' : 'different values';
-  return {
-    type: 'divergent',
-    key,
-    why: `After all faults were healed, the replicas hold ${difference}: ${descriptions.join(', ')}.`,
-    operations: [],
-    detail: { nodes: replicaStates },
-  };
+  const held = `${difference}: ${descriptions.join(', ')}`;
+  const { episode, time } = samples[0] as FinalSample;
+  const why =
+    episode === undefined
+      ? `After all faults were healed, the replicas hold ${held}.`
+      : `After episode ${episode}, the replicas held ${held}. Lag cannot explain this: each of them showed a write that began after the key's only update was acknowledged. The difference persisted while no fault was active, until hermes stopped waiting ${formatSeconds(time, 1)} into the run.`;
+  const detail = { nodes: replicaStates, ...given({ episode }) };
+  return { type: 'divergent', key, why, operations: [], detail };
 }

@@ -128,7 +128,8 @@ export interface Target<V = Value> {
   settled?(nodes: readonly NodeInfo[], signal: AbortSignal): Promise<void>;
   /**
    * Reads the node's own copy of a key without consulting other nodes. The value is `null` for an absent key. At the
-   * end of a run, hermes waits until every node shows the final write and then compares their copies.
+   * end of a run, hermes waits until every node shows the final write and then compares their copies. It also
+   * compares them after each episode, while the load and the faults continue.
    */
   peek?(
     node: NodeInfo,

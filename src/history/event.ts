@@ -110,6 +110,8 @@ export interface FinalSample {
   /** The state of the key in the replication protocol, such as `V` (valid) or `I` (invalid) in the Hermes protocol. */
   readonly state?: string;
   readonly error?: string;
+  /** If set, the sample was taken after this episode, from a replica that showed a write which followed the key's only update. */
+  readonly episode?: number;
   readonly time: number;
 }
 

@@ -209,7 +209,9 @@ export function headline({ type, form, key, detail }: Anomaly): string {
     case 'nonlinearizable-updates':
       return `${of}no order of its updates explains what clients saw`;
     case 'divergent':
-      return `${of}the replicas differ after all faults were healed`;
+      return typeof detail?.['episode'] === 'number'
+        ? `${of}the replicas differed after episode ${detail['episode']}`
+        : `${of}the replicas differ after all faults were healed`;
     case 'invariant':
       return 'the replicas violated an invariant of their protocol';
     case 'crash':

@@ -46,7 +46,11 @@ export function isReadName(f: OpName): boolean {
 }
 
 /** Returns the keys that an operation writes, provided that it is an update. */
-export function listWrittenKeys({ f, key = 0, value }: HistoryEvent): Value[] {
+export function listWrittenKeys({
+  f,
+  key = 0,
+  value,
+}: Pick<HistoryEvent, 'f' | 'key' | 'value'>): Value[] {
   if (f !== 'txn' || !Array.isArray(value) || !value.every(Array.isArray)) return [key];
   const writes = (value as readonly (readonly Value[])[]).filter(
     ([name]) => !MICRO_READS.has(name),

@@ -4,7 +4,7 @@
  * whether it shows divergence.
  */
 import { copySorted } from '../../base/json.ts';
-import type { NodeName } from '../../base/operation.ts';
+import type { NodeName, Value } from '../../base/operation.ts';
 import type { Recorder } from '../../history/recorder.ts';
 import type { Peek } from '../../cluster/target.ts';
 import type { System } from '../../cluster/system.ts';
@@ -40,6 +40,32 @@ export function comparePeeks(options: ComparePeeksOptions, done: () => void): vo
 export function awaitReplication(options: PeekOptions, done: () => void): void {
   const { system } = options;
   awaitAgreement(options, () => system.at(system.nowNs() + REPLICATION_DELAY_NS, done));
+}
+
+/** Resolves with the node's local copy of a key, or with undefined if the node does not return it. */
+export function peekCopy(
+  system: Pick<System, 'peek'>,
+  node: NodeName,
+  key: number,
+): Promise<Peek | undefined> {
+  return new Promise((resolve) => {
+    if (system.peek === undefined) resolve(undefined);
+    else system.peek(node, key, (reading) => resolve('error' in reading ? undefined : reading));
+  });
+}
+
+export async function showsKey(
+  system: Pick<System, 'peek'>,
+  node: NodeName,
+  key: number,
+): Promise<boolean> {
+  const copy = await peekCopy(system, node, key);
+  return copy !== undefined && !isEmpty(copy.value);
+}
+
+/** An absent counter may read as 0, and an absent list as empty. */
+export function isEmpty(value: Value): boolean {
+  return value === null || value === 0 || (Array.isArray(value) && value.length === 0);
 }
 
 function awaitAgreement(options: PeekOptions, done: (readings: Readings) => void): void {
@@ -92,7 +118,7 @@ function peekAll(
 }
 
 /** Whether the replicas hold different values, or one could not be read. */
-function differ(readings: readonly Reading[]): boolean {
+export function differ(readings: readonly Reading[]): boolean {
   const values = readings.map((reading) =>
     'error' in reading ? undefined : JSON.stringify([copySorted(reading.value), reading.ts]),
   );

@@ -6,6 +6,7 @@ import type { NodeName, Op, Value } from '../../base/operation.ts';
 import { FIRST_FRESH_KEY, type Sender, sleep, withSession } from '../clients/send.ts';
 import { toRead, type WriteTemplate } from '../clients/write-template.ts';
 import type { System } from '../../cluster/system.ts';
+import { isEmpty } from './compare-peeks.ts';
 
 export interface FinalWriteOptions {
   readonly system: Sender & Pick<System, 'peek'>;
@@ -113,9 +114,4 @@ export async function listNodesServing(
     }),
   );
   return nodes.filter((_, i) => serves[i]);
-}
-
-/** An absent counter may read as 0, and an absent list as empty. */
-function isEmpty(value: Value): boolean {
-  return value === null || value === 0 || (Array.isArray(value) && value.length === 0);
 }

@@ -169,9 +169,14 @@ function createWriteOnceKeys(
   { plan, system }: LoadOptions,
   keys: KeyPool,
 ): WriteOnceKeys | undefined {
-  const { writeOnceMs } = plan;
+  const { writeOnceMs, operations } = plan;
   if (writeOnceMs === undefined) return undefined;
-  return new WriteOnceKeys({ keys, intervalNs: writeOnceMs * 1e6, nowNs: () => system.nowNs() });
+  return new WriteOnceKeys({
+    keys,
+    operations,
+    intervalNs: writeOnceMs * 1e6,
+    nowNs: () => system.nowNs(),
+  });
 }
 
 function describeEpisodes(plan: Plan): NonNullable<ClientPoolOptions['episodes']> {

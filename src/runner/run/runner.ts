@@ -23,6 +23,7 @@ import { BackgroundMaintenance } from './background-maintenance.ts';
 import { ClusterMonitor } from './cluster-monitor.ts';
 import { countUpdates } from './count-updates.ts';
 import { excuseDamagedNodes } from './damaged-nodes.ts';
+import { EpisodeComparison } from './episode-comparison.ts';
 import { addEpisodes } from './episodes.ts';
 import { FinalPhases } from './final-phases.ts';
 import { FinalTour } from './final-tour.ts';
@@ -101,12 +102,15 @@ export class Runner {
   readonly #monitor: ClusterMonitor;
   readonly #finalPhases: FinalPhases;
   readonly #tour: FinalTour | undefined;
+  readonly #comparison: EpisodeComparison | undefined;
   readonly #notes: string[];
   readonly #createdNs: number;
   readonly #ended = Promise.withResolvers<RunRecord>();
   /** The parts of the work that have not finished. */
   readonly #working = new Set<Part>(['clients', 'nemesis']);
   #phase: Phase = 'working';
+  /** The system time at which the latest fault was healed. */
+  #healedNs = 0;
   #isStopping = false;
   #isInterrupted = false;
   #isCutShort = false;
@@ -163,6 +167,7 @@ export class Runner {
       giveUp: () => this.#giveUp(),
     });
     this.#tour = this.#nemesis.hasOtherRuns === true ? undefined : this.#createTour();
+    this.#comparison = this.#createComparison();
     this.#finalPhases = new FinalPhases({
       ...run,
       tour: this.#tour,
@@ -452,6 +457,22 @@ export class Runner {
     });
   }
 
+  /** A marker says nothing about the other keys if those are replicated independently. */
+  #createComparison(): EpisodeComparison | undefined {
+    const { system, independentKeys } = this.#options;
+    if (system.peek === undefined || independentKeys === true) return undefined;
+    return new EpisodeComparison({
+      ...this.#options,
+      load: this.#load,
+      isOver: () => this.#phase !== 'working',
+      listActiveFaults: () => this.#nemesis.listActive(),
+      measureFaultlessNs: () => (this.#isFaulty() ? 0 : system.nowNs() - this.#healedNs),
+      suspendFaults: () => this.#nemesis.suspend(),
+      sample: (line) => this.#sample(line),
+      onDivergence: () => this.#stopForViolation(),
+    });
+  }
+
   #createControls(): RunControls {
     const { plan, recorder, clock } = this.#options;
     const { keys, recordInvocation, recordCompletion } = this.#load;
@@ -471,7 +492,8 @@ export class Runner {
       isEndingEarly: () => this.#isInterrupted || this.#isStoppedByViolation,
       hasCrash: () => this.#monitor.crashes.length > 0,
       isFaulty: () => this.#isFaulty(),
-      suspendFaults: () => this.#nemesis.suspend?.() ?? (() => {}),
+      // An extension suspends the faults routinely, which would deprive the other runs of theirs.
+      suspendFaults: () => (this.#nemesis.isShared ? () => {} : this.#nemesis.suspend()),
       enter: (phase) => this.#enter(phase),
       emit: (event) => this.#onSystemEvent(event),
       stop: () => this.#stopWork(),
@@ -501,8 +523,10 @@ export class Runner {
     const { fault, nodes, error } = record;
     this.#sampleFault(record, phase);
     this.#load.clients.onFault(fault, nodes, phase);
-    if (phase === 'stop' && error !== undefined && KINDS[fault.kind].endsRunOnError)
-      this.#stopWork();
+    if (phase === 'start') return;
+    this.#healedNs = this.#options.system.nowNs();
+    this.#comparison?.onHealed(fault, nodes);
+    if (error !== undefined && KINDS[fault.kind].endsRunOnError) this.#stopWork();
   }
 
   #onSystemEvent(event: SystemEvent): void {

@@ -14,14 +14,15 @@ export interface RunNemesis extends Pick<
   | 'damaged'
   | 'start'
   | 'observe'
+  | 'suspend'
   | 'stop'
   | 'abandon'
 > {
   /** Resolves when all runs are ready to start, so that their clocks agree with the times of the faults. */
   ready?(): Promise<void>;
-  /** Only a run that has the cluster to itself can suspend the faults. */
-  suspend?: NemesisRun['suspend'];
-  /** Only such a run ends by coverage. */
+  /** Whether a `SharedNemesis` executes the faults. */
+  readonly isShared?: boolean;
+  /** Only a run that has the cluster to itself ends by coverage. */
   readonly coverage?: NemesisRun['coverage'];
   onLoadDone?: NemesisRun['onLoadDone'];
   describeWait?: NemesisRun['describeWait'];
@@ -83,6 +84,7 @@ export class SharedNemesis {
       get diskSteps() {
         return nemesis.diskSteps;
       },
+      isShared: true,
       isFollower: run > 0,
       hasOtherRuns: this.#runCount > 1,
       explains: (node) => nemesis.explains(node),
@@ -93,6 +95,7 @@ export class SharedNemesis {
         if (!this.#started) nemesis.start(nowNs, fromNs);
         this.#started = true;
       },
+      suspend: () => nemesis.suspend(),
       stop: () => this.stop(),
       abandon: () => this.leave(run),
     };
