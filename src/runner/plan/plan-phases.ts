@@ -7,6 +7,7 @@ import { usedOperations, usesTransactions } from './plan-workload.ts';
 import { isSimulated } from '../../base/deployment-facts.ts';
 
 const INITIAL_CHECK_MS = 5000;
+const STARTUP_MS = 60_000;
 const REJOIN_MS = 30_000;
 const FINAL_TIMEOUT_MS = 10_000;
 const FINAL_WRITE_MS = 30_000;
@@ -45,7 +46,10 @@ export function planFinalPhases(
   const recoveryMs = services === undefined ? 0 : 3 * (planFailover(request, context) ?? 0);
   const podRecoveryMs = services?.kubernetes === undefined ? 0 : POD_RECOVERY_MS;
   const canRead = operations.includes('read') || workload.adapter !== undefined;
+  // A test file has its own check of recovery, with its own limits.
+  const awaitsStartup = !isSimulated(context) && request.test === undefined;
   return {
+    ...(awaitsStartup && { startupMs: Math.round(STARTUP_MS * scale) }),
     rejoinMs: Math.round(REJOIN_MS * scale),
     timeoutMs: Math.round((FINAL_TIMEOUT_MS + recoveryMs + podRecoveryMs) * scale),
     ...(!isSimulated(context) && { writeMs: Math.round(FINAL_WRITE_MS * scale) }),

@@ -227,6 +227,8 @@ export interface Plan {
    */
   readonly initialCheck?: { readonly operations: readonly OpName[]; readonly timeoutMs: number };
   readonly final: {
+    /** How long a restarted node may take to be ready, before the other limits begin. Simulated runs, tests and older plans lack it. */
+    readonly startupMs?: number;
     /** How long nodes may take to serve again after everything was healed. */
     readonly rejoinMs: number;
     /** How long a node may fail to respond to the final reads. */

@@ -2,7 +2,7 @@
  * The phases that follow the healing of all faults: waiting for the nodes to recover, the final reads, the final write,
  * and the comparison of the replicas or the final tour. They use callbacks, so that a simulated run takes no extra turns.
  */
-import { joinList } from '../../base/format.ts';
+import { duration, joinList } from '../../base/format.ts';
 import type { NodeName, Op } from '../../base/operation.ts';
 import { hasFinalReads } from '../../checkers/properties/final-reads.ts';
 import { repeatsFinalReads } from '../../checkers/check-names.ts';
@@ -12,6 +12,7 @@ import { findLastProcess, runFinalReads, type FailedRead } from '../clients/fina
 import type { Plan } from '../plan/plan.ts';
 import type { System } from '../../cluster/system.ts';
 import { awaitServing, type NotRecovered } from './await-serving.ts';
+import { awaitStartup } from './await-startup.ts';
 import { awaitReplication, comparePeeks } from './compare-peeks.ts';
 import type { FinalTour } from './final-tour.ts';
 import { type FinalWrite, finalWrite, listNodesServing } from './final-write.ts';
@@ -31,6 +32,8 @@ export interface EndingRun {
   /** It is absent if other runs use the cluster, because its partitions would disturb their final phases. */
   readonly tour: FinalTour | undefined;
   readonly independentKeys?: boolean | undefined;
+  /** Returns the nodes that a fault has restarted with intact files. */
+  listRestarted(): readonly NodeName[];
   isDone(): boolean;
   enter(phase: Phase): void;
   note(text: string): void;
@@ -56,30 +59,9 @@ export class FinalPhases {
 
   /** Waits until every node serves again, and until the data has been replicated if the checks need that. */
   awaitRecovery(done: () => void): void {
-    const { system, plan, monitor } = this.#run;
     this.#run.enter('rejoining');
-    system.rejoinEvicted?.();
-    // A node that was killed must start again before it can recover.
-    const restartMs = Math.min(system.startupMs ?? 0, MAX_RESTART_MS);
-    const untilNs = system.nowNs() + (plan.final.rejoinMs + restartMs) * MS;
-    const status: System['status'] = (node, report) =>
-      system.status(node, (reported) => {
-        monitor.recordStatus(node, reported);
-        report(reported);
-      });
-    const observed = { nowNs: () => system.nowNs(), at: system.at.bind(system), status };
-    const options = {
-      system: observed,
-      nodes: this.#alive(),
-      known: monitor.lastReported,
-      untilNs,
-    };
-    awaitServing(options, (notRecovered) => {
-      this.notRecovered = notRecovered;
-      this.#awaitReady(untilNs, () =>
-        this.#awaitSettled(untilNs, () => this.#awaitReplication(done)),
-      );
-    });
+    this.#run.system.rejoinEvicted?.();
+    this.#awaitStartup(() => this.#awaitServing(done));
   }
 
   /** Reads every key on every node, performs the final write, compares the replicas, and reads again if reads may lag. */
@@ -121,6 +103,50 @@ export class FinalPhases {
       // The cluster may outlive the run, so it gets time to recover.
       if (system.settled === undefined || tour.isOver) done();
       else system.settled(timeoutMs, done);
+    });
+  }
+
+  /** The final reads decide what an unready node means. A node that reports its status is awaited through that instead. */
+  #awaitStartup(done: () => void): void {
+    const run = this.#run;
+    const { system, plan, monitor } = run;
+    const { startupMs: limitMs } = plan.final;
+    const nodes = run.listRestarted().filter((node) => !monitor.lastReported.has(node));
+    if (limitMs === undefined || nodes.length === 0) return done();
+    const isAbandoned = (node: NodeName): boolean =>
+      run.isDone() || monitor.crashes.length > 0 || !this.#alive().includes(node);
+    void awaitStartup({ system, nodes, limitMs, isAbandoned }).then((unready) => {
+      if (run.isDone()) return;
+      if (unready.length > 0)
+        run.note(
+          `${joinList(unready)} did not become ready within ${duration(limitMs)} after all faults were healed`,
+        );
+      done();
+    });
+  }
+
+  #awaitServing(done: () => void): void {
+    const { system, plan, monitor } = this.#run;
+    // A node that was killed must start again before it can recover.
+    const restartMs = Math.min(system.startupMs ?? 0, MAX_RESTART_MS);
+    const untilNs = system.nowNs() + (plan.final.rejoinMs + restartMs) * MS;
+    const status: System['status'] = (node, report) =>
+      system.status(node, (reported) => {
+        monitor.recordStatus(node, reported);
+        report(reported);
+      });
+    const observed = { nowNs: () => system.nowNs(), at: system.at.bind(system), status };
+    const options = {
+      system: observed,
+      nodes: this.#alive(),
+      known: monitor.lastReported,
+      untilNs,
+    };
+    awaitServing(options, (notRecovered) => {
+      this.notRecovered = notRecovered;
+      this.#awaitReady(untilNs, () =>
+        this.#awaitSettled(untilNs, () => this.#awaitReplication(done)),
+      );
     });
   }
 

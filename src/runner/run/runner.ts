@@ -8,11 +8,13 @@ import {
   targetError,
   WorkloadError,
 } from '../../base/client-error.ts';
+import type { NodeName } from '../../base/operation.ts';
 import { random } from '../../base/random.ts';
 import type { OnlineChecker } from '../../checkers/online/online-checker.ts';
 import type { System, SystemEvent } from '../../cluster/system.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Recorder } from '../../history/recorder.ts';
+import { killsNodes } from '../../nemesis/constraints.ts';
 import { KINDS } from '../../nemesis/kinds.ts';
 import { injectWithSurge } from '../clients/surge.ts';
 import type { Access } from '../clients/updates.ts';
@@ -173,6 +175,7 @@ export class Runner {
       tour: this.#tour,
       load: this.#load,
       monitor: this.#monitor,
+      listRestarted: () => this.#listRestarted(),
       enter: (phase) => this.#enter(phase),
     });
   }
@@ -566,6 +569,16 @@ export class Runner {
   #stopForViolation(): void {
     this.#isStoppedByViolation = this.#options.stopOnViolation === true;
     if (this.#isStoppedByViolation) this.#stopWork();
+  }
+
+  /** A node with damaged files may rightly refuse to start. */
+  #listRestarted(): NodeName[] {
+    const restarted = this.#nemesis.records
+      .filter(({ fault, startNs }) => startNs !== undefined && killsNodes(fault))
+      .flatMap(({ nodes }) => nodes);
+    return this.#options.system.nodes.filter(
+      (node) => restarted.includes(node) && !this.#nemesis.damaged(node),
+    );
   }
 
   #isFaulty(): boolean {
