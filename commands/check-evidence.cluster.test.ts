@@ -200,7 +200,9 @@ describe('a test directory', () => {
 
   test('prefers the test map to the command line, and names an option that is not checked', async () => {
     const test = `{:db #object[store.db$reify__1 0x1f "store.db$reify__1@1f"]
- :client {:consistency-models [:serializable]}
+ :client
+ {:state #<Atom@1f: {:a 1, ...}>,
+  :expected-consistency-model :serializable},
  :availability :total
  :isolation :rc
  :expected-consistency-model :read-committed}`;

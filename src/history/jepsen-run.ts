@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { stripVTControlCharacters } from 'node:util';
-import { EdnMap, parseFormAt } from './formats/edn.ts';
+import { parseFormAt } from './formats/edn.ts';
 import { parseRecord } from './formats/json-record.ts';
 import { HISTORY_FILES } from './jepsen-store.ts';
 import { readHead } from './text-blocks.ts';
@@ -76,19 +76,25 @@ async function readOptions(log: string): Promise<JepsenRun> {
 
 /** Returns a function that looks up an option. Jepsen logs the test as EDN, and `hermes maelstrom test` as JSON. */
 function parseTestMap(head: string): (name: string) => string | undefined {
-  const [, text = ''] = /jepsen\.core\W+Running test:\s*(\{.*)/s.exec(head) ?? [];
-  const json = parseRecord(text.split('\n', 1)[0] as string);
-  const edn = json === undefined ? parseFormAt(text)?.form : undefined;
+  const [, text = ''] = /jepsen\.core\W+Running test:\s*(\{.*(?:\r?\n .*)*)/.exec(head) ?? [];
+  const json = parseRecord(text);
   return (name) => {
     const camelCase = name.replaceAll(/-(.)/g, (_, letter: string) => letter.toUpperCase());
-    const value = edn instanceof EdnMap ? edn.get(name) : json?.[camelCase];
-    // A value with spaces is the printed form of an object, such as a function.
-    const words = [value].flat();
-    const isPlain = words.every(
-      (word) => /^[\w.+-]+$/.test(String(word)) && word !== null && word !== undefined,
-    );
-    return isPlain && words.length > 0 ? words.join(', ') : undefined;
+    const words = [json === undefined ? findEntry(text, name) : json[camelCase]].flat();
+    return words.length > 0 && words.every(isWord) ? words.join(', ') : undefined;
   };
+}
+
+/** The map holds printed objects that are not EDN, so its entries are found by their indentation instead. */
+function findEntry(map: string, name: string): unknown {
+  const before = map.includes('\n') ? String.raw`^[{ ]` : '[{ ]';
+  const key = new RegExp(String.raw`${before}:${RegExp.escape(name)}\s`, 'm').exec(map);
+  return key === null ? undefined : parseFormAt(map, key.index + key[0].length)?.form;
+}
+
+/** Any other value is the printed form of an object, such as a function. */
+function isWord(value: unknown): boolean {
+  return ['string', 'number', 'boolean'].includes(typeof value) && /^[\w.+-]+$/.test(String(value));
 }
 
 function toFlagPattern(name: string): string {

@@ -1,6 +1,6 @@
 /** The checker and the readings are chosen after the names and the values of a history have been normalized. */
 import { describe, expect, test } from 'vitest';
-import { checkText, edn } from './external.case.ts';
+import { checkText, csv, edn } from './external.case.ts';
 
 const markFinal = (text: string): string => text.replaceAll('}\n', ' :final? true}\n');
 
@@ -132,6 +132,9 @@ describe('a set whose last reads lack an element', () => {
   });
 
   test('has lost it if a read is final', async () => {
+    expect(await checkText(csv('op,value,final', 'add,1,false', 'read,[],true'))).toMatch(
+      /^false\nlost/,
+    );
     const assumptions = { 'final-reads': 'yes' };
     expect(await checkText(lagging + lastRead, { assumptions })).toMatch(/^false\nlost/);
     expect(await checkText(lagging + markFinal(lastRead))).toMatch(/^false\nlost/);

@@ -56,6 +56,12 @@ test.each<[string, string, (calls: readonly Call[]) => string]>([
       ),
   ],
   ['tables with the same client', 'csv', toTable],
+  ['tables with a truncated last row', 'csv', (calls) => `${toTable(calls)}\n0,wri`],
+  [
+    'times of day around midnight',
+    'csv',
+    (calls) => toTable(calls, (tick) => new Date(tick - 4).toISOString().slice(11, -1)),
+  ],
   ['dates', 'csv', (calls) => toTable(calls, toDate)],
   ['64-bit times in a table', 'csv', (calls) => toTable(calls, toEpochNs)],
   ['64-bit times in events', 'jsonl', (calls) => rows(toEvents(calls, toEpochNs))],

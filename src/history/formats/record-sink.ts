@@ -10,6 +10,8 @@ export interface FileClock {
   readonly originNs: bigint;
   /** The length of the file's time unit, unless the file states it. */
   readonly inferredUnitNs: number | undefined;
+  /** The period after which times without a date wrap around, or 0. */
+  readonly periodNs?: number;
 }
 
 /** Receives the event records, notes and errors that the parser of a history format produces. */

@@ -73,10 +73,13 @@ function alignClocks(parts: readonly Part[]): void {
   const earliest = origins.reduce((a, b) => (a < b ? a : b), origins[0] ?? 0n);
   // A file that starts at 2 has the same unit as one that starts at 2.5, although only the latter suggests seconds.
   const commonUnitNs = Math.max(...parts.map(({ clock }) => clock?.inferredUnitNs ?? 1));
+  const latestStart = Math.max(...firstEvents.map(({ time }) => time));
   for (const { history, clock } of parts) {
-    const { originNs = 0n, inferredUnitNs } = clock ?? {};
+    const { originNs = 0n, inferredUnitNs, periodNs = 0 } = clock ?? {};
     const scale = inferredUnitNs === 1 && originNs === 0n ? commonUnitNs : 1;
-    const offsetNs = Number(originNs - earliest);
+    // A file that seems to start most of a day before another has started after midnight.
+    const hasWrapped = latestStart - (history.events[0]?.time ?? 0) > 0.75 * periodNs;
+    const offsetNs = Number(originNs - earliest) + (hasWrapped ? periodNs : 0);
     for (const event of [...history.events, ...history.nemesis]) {
       const time = 'untimedClient' in event ? 0 : event.time * scale + offsetNs;
       Object.assign(event, { time });

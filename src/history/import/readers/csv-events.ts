@@ -2,6 +2,7 @@
  * Reads histories stored as tables. A table has an optional title, a header row, and then either one row per event or
  * one row per operation with its start and end times. Without a header, `--map` identifies the columns by number.
  */
+import { UserError } from '../../../base/user-error.ts';
 import { exactNumber, parseJson } from '../../exact-numbers.ts';
 import { ednValue, parseFormAt } from '../../formats/edn.ts';
 import {
@@ -86,6 +87,20 @@ export class CsvEvents {
     const cells = staysOpen ? undefined : splitRow(row, separator);
     this.#incompleteRow = cells === undefined ? `${row}\n` : '';
     if (cells !== undefined) this.#take(cells, row);
+  }
+
+  /** Consumes the text after the last line break. It is truncated if it is invalid and has fewer cells than the header. */
+  lastLine(text: string): void {
+    try {
+      this.line(text);
+    } catch (error) {
+      const { separator = ',', names = [] } = this.#header ?? {};
+      const isShort = (splitRow(text, separator)?.length ?? 0) < names.length;
+      // A table with aligned columns was printed at once, so it cannot end within a row.
+      const mayBeTruncated = isShort && !SPACE_SEPARATORS.includes(separator);
+      if (!(error instanceof UserError) || !mayBeTruncated) throw error;
+      this.#sink.truncated(this.#line);
+    }
   }
 
   /** Whether the last line ended inside a quoted cell. */

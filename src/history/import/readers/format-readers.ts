@@ -33,7 +33,8 @@ export function createFormatReader(
     ...reader,
     reserve: (fraction) => parser.reserve(fraction),
     finish(last) {
-      reader.push(last);
+      if (last !== '' && reader.pushLast !== undefined) reader.pushLast(last);
+      else reader.push(last);
       reader.finish();
       return { ...parser.finish(''), ...(reader.isTextForm?.() === true && { isTextForm: true }) };
     },
@@ -41,6 +42,8 @@ export function createFormatReader(
 }
 
 type ExternalReader = Omit<FormatReader, 'finish' | 'reserve'> & {
+  /** Consumes a last line without a line break, if the reader treats it differently. */
+  pushLast?(text: string): void;
   finish(): void;
   isTextForm?(): boolean;
 };
@@ -77,6 +80,7 @@ function createExternalReader(
       const table = new CsvEvents(parser, map);
       return {
         ...byLine(table),
+        pushLast: (text) => table.lastLine(text),
         countEvents: () => table.rows.count,
         finish: () => table.finish(),
         isTextForm: () => table.isTextForm,

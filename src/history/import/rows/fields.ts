@@ -203,7 +203,7 @@ export function resolveColumns(
   // If no column is left for the client, completions are matched to invocations by their operations.
   const hasEventsOfOneClient =
     [columns.type, columns.f, columns.time].every((at) => at !== undefined) &&
-    names.every((_, at) => used.has(at) && at !== columns.node);
+    names.every((name, at) => name === '' || (used.has(at) && at !== columns.node));
   const missing = hasEventsOfOneClient
     ? undefined
     : findMissingField(columns, names, mayOmitOperation || ('value' in map && 'result' in map));
@@ -241,7 +241,11 @@ function findMissingField(
   if (!lacksOperation && !lacksProcess)
     return 'no column gives the event type: use --map type=COLUMN (invoke, ok, fail, info), or --map start=COLUMN,end=COLUMN for one row per operation.';
   const [field, description] = lacksProcess ? ['process', 'process'] : ['f', 'operation'];
-  return `cannot determine which column is the ${description}: specify it with --map ${field}=COLUMN; the columns are ${columnList}.`;
+  const ofOneClient =
+    lacksProcess && columns.type !== undefined && columns.time !== undefined
+      ? ' If none is, disregard the further columns with --map ignore=COLUMN.'
+      : '';
+  return `cannot determine which column is the ${description}: specify it with --map ${field}=COLUMN; the columns are ${columnList}.${ofOneClient}`;
 }
 
 /** Counts the columns that hold none of the essential fields, and that `--map` could therefore assign to one. */

@@ -46,6 +46,10 @@ export function addRemainingFields(row: ParsedRow, map: ColumnMap, invoke: Json,
     candidatesByLayout.set(row.columns, (candidates = findCandidates(row, map)));
   for (const { at, field, name, side, isMetadata } of candidates) {
     const cell = row.cells[at] ?? '';
+    if (/^final\??$/.test(name) && (cell === 'true' || cell === 'false')) {
+      if (cell === 'true') invoke['final'] = end['final'] = true;
+      continue;
+    }
     if (isMetadata && cell !== '' && isAnnotation(name, cell, end['f']))
       invoke[name] = end[name] = cell;
     if (cell === '' || (isMetadata && !(typeof cell === 'string' && FAILURE.test(cell)))) continue;

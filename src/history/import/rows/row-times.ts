@@ -148,6 +148,7 @@ export class RowTimes {
     return {
       originNs: typeof first.whole === 'bigint' ? first.whole * BigInt(tick) : 0n,
       inferredUnitNs: this.#hasDates || this.#unit !== undefined ? undefined : tick,
+      periodNs: this.#period,
     };
   }
 
