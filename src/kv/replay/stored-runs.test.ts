@@ -41,6 +41,15 @@ test('lists runs newest first, up to the limit, filtered by verdict', async () =
   ]);
 });
 
+test.each([
+  [{ workload: 'set' }, ['4', '3']],
+  [{ workload: 'set', verdict: 'valid' }, ['3']],
+  [{ verdict: 'unchecked' }, ['4']],
+  [{ verdict: 'unknown' }, []],
+] as const)('lists the runs that match %o', async (filter, expected) => {
+  expect(names((await listStoredRuns(store, { limit: 3, ...filter })).runs)).toEqual(expected);
+});
+
 test('selects for removal the named runs, or those that match every filter', async () => {
   expect(names(await selectRunsToRemove(store, [], { keep: 1 }))).toEqual(['3', '2', '1']);
   expect(names(await selectRunsToRemove(store, [], { keep: 1, verdict: 'valid' }))).toEqual(['1']);

@@ -49,10 +49,9 @@ export async function listStoredRuns(
 ): Promise<{ runs: StoredRunSummary[]; more: boolean }> {
   const runs: StoredRunSummary[] = [];
   for (const dir of await listRunDirectories(store)) {
-    const run = await summarizeStoredRun(dir);
-    if (!matchesFilter(run, filter)) continue;
+    if (!(await matchesFilter(dir, filter))) continue;
     if (runs.length === limit) return { runs, more: true };
-    runs.push(run);
+    runs.push(await summarizeStoredRun(dir));
   }
   return { runs, more: false };
 }
@@ -89,9 +88,11 @@ export async function selectRunsToRemove(
   const cutoffMs = Date.now() - (olderThan === undefined ? 0 : parseAgeMs(olderThan));
   const dirs =
     named.length > 0 ? await resolveRunNames(store, named) : await listRunDirectories(store);
-  const runs = await Promise.all(dirs.map((dir) => summarizeStoredRun(dir)));
+  const runs: StoredRunSummary[] = [];
+  for (const dir of dirs)
+    if (await matchesFilter(dir, filter)) runs.push(await summarizeStoredRun(dir));
   return runs
-    .filter((run) => matchesFilter(run, filter) && Date.parse(run.startedAt) <= cutoffMs)
+    .filter((run) => Date.parse(run.startedAt) <= cutoffMs)
     .slice(keep ?? 0)
     .filter((run) => !run.goesOn);
 }
@@ -121,13 +122,19 @@ function parseAgeMs(text: string): number {
   );
 }
 
-function matchesFilter({ valid, workload }: StoredRunSummary, filter: RunFilter): boolean {
-  const verdict = { true: 'valid', false: 'invalid', unknown: 'unknown', null: 'unchecked' };
-  const wantedVerdict = filter.verdict === 'unjudged' ? 'unchecked' : filter.verdict;
-  return (
-    (wantedVerdict ?? verdict[`${valid}`]) === verdict[`${valid}`] &&
-    (filter.workload ?? workload) === workload
-  );
+/** Reads only the documents that the filter needs, because a summary also measures the whole directory. */
+async function matchesFilter(dir: string, { verdict, workload }: RunFilter): Promise<boolean> {
+  const files = runDirectory(dir);
+  if (workload !== undefined && nameWorkload(dir, await readDocument(files.plan)) !== workload)
+    return false;
+  if (verdict === undefined) return true;
+  const valid = (await readDocument<Partial<Results>>(files.results))?.valid ?? null;
+  const names = { true: 'valid', false: 'invalid', unknown: 'unknown', null: 'unchecked' };
+  return names[`${valid}`] === (verdict === 'unjudged' ? 'unchecked' : verdict);
+}
+
+function nameWorkload(dir: string, plan: Partial<Plan> | undefined): string {
+  return plan?.workload?.name ?? basename(dirname(dir));
 }
 
 /** Returns the directories of all runs, newest first. Other programs also name directories after the time. */
@@ -162,7 +169,7 @@ export async function summarizeStoredRun(dir: string): Promise<StoredRunSummary>
   return {
     dir,
     startedAt: parseStartTime(dir).toISOString(),
-    workload: plan?.workload?.name ?? basename(dirname(dir)),
+    workload: nameWorkload(dir, plan),
     seed: Number.isNaN(seed) ? null : seed,
     what: plan === undefined ? '' : describePlan(plan),
     faults: [...new Set((plan?.faults ?? []).map(({ kind }) => kind))],
