@@ -3,7 +3,7 @@ import { isObject, VALUE_DEPTH_MAX } from '../base/json.ts';
 import type { Value } from '../base/operation.ts';
 
 /** The values that `isValue` accepts, for error messages. */
-export const VALUE_TYPES = 'null, a number up to 2^53, a string, {"b64": …}, or a list of these';
+export const VALUE_TYPES = `null, a number up to 2^53, a string, {"b64": …}, or a list of these with at most ${VALUE_DEPTH_MAX} levels`;
 
 /** The values that `isJson` accepts. */
 export const JSON_TYPES = `JSON with numbers up to 2^53 and at most ${VALUE_DEPTH_MAX} levels`;

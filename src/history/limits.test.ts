@@ -34,6 +34,7 @@ test.each([
   ['an unterminated last line', `${EVENT}\n{"process":1,"type":"invoke","f":"read","value":DEEP}`],
   ['a JSON array', `[{"process":0,"type":"invoke","f":"read","value":DEEP}]`],
   ['EDN', '{:process 0 :type :invoke :f :read :value DEEP}'],
+  ['a table', 'process,type,f,value\n0,invoke,write,DEEP\n'],
   ['a log', '0 :invoke :write DEEP'],
   ['Python', `{'process': 0, 'type': 'invoke', 'f': 'read', 'value': DEEP}`],
   ['dbcop', '[[{"committed":true,"events":DEEP}]]'],
@@ -41,6 +42,15 @@ test.each([
   const text = template.replace('DEEP', `${'['.repeat(20_000)}${']'.repeat(20_000)}`);
   expect(() => parseHistory(text)).toThrow(/line \d: .*nested too deeply/);
   expect(await readColumnar(writeGzip(text, ' ', 0))).toBeUndefined();
+});
+
+test.each([
+  ['JSON Lines', '{"process":0,"type":"invoke","f":"write","value":DEEP}'],
+  ['a log', '0 :invoke :write DEEP'],
+  ['a table', 'process,type,f,value\n0,invoke,write,DEEP'],
+])('the error for a value with too many levels in %s names the limit', (_, template) => {
+  const text = template.replace('DEEP', `${'['.repeat(33)}1${']'.repeat(33)}`);
+  expect(() => parseHistory(`${text}\n`)).toThrow('at most 32 levels');
 });
 
 test('brackets in a string do not count as nesting', () => {

@@ -16,6 +16,8 @@ import {
 } from '../rows/fields.ts';
 import { parseTimestamp } from '../rows/timestamps.ts';
 import { LocalizedNumbers, THOUSANDS } from '../../formats/localized-numbers.ts';
+import { isTooDeep } from '../../bracket-scanner.ts';
+import { TOO_DEEP } from '../../limits.ts';
 import { parsePrinted } from '../rows/printed.ts';
 import type { RecordSink } from '../../formats/record-sink.ts';
 import { Rows } from '../rows/rows.ts';
@@ -222,7 +224,9 @@ export class CsvEvents {
     if (/^(?:true|false)$/i.test(cell)) return cell.toLowerCase();
     if (/^[-+]?\d/.test(cell)) return this.#number(cell, allowsLocale, isTime, row);
     if (/^:[\w-]+$/.test(cell)) return cell.slice(1);
-    return /^[["{]|^\(\s*[-\d'"]/.test(cell) ? parseList(cell) : cell;
+    if (!/^[["{]|^\(\s*[-\d'"]/.test(cell)) return cell;
+    if (isTooDeep(cell)) this.#sink.reject(`${TOO_DEEP}.`, row, this.#line);
+    return parseList(cell);
   }
 
   /**
