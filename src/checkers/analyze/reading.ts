@@ -72,6 +72,11 @@ export class Reading {
   }
 }
 
+interface CheckedReading {
+  readonly reading: Reading;
+  readonly result: CheckResult;
+}
+
 const READINGS_MAX = 32;
 
 /** Checks every plausible reading. Returns the result of the last, most lenient one if they agree. */
@@ -80,7 +85,7 @@ export async function checkReadings(
   check: (reading: Reading) => Promise<CheckResult>,
 ): Promise<CheckResult> {
   const pending: Assumptions[] = [{}];
-  const checked: { reading: Reading; result: CheckResult }[] = [];
+  const checked: CheckedReading[] = [];
   for (const answers of pending) {
     if (checked.length === READINGS_MAX) break;
     const reading = new Reading(assumptions, answers);
@@ -93,16 +98,20 @@ export async function checkReadings(
   );
   if (unused !== undefined)
     throw new UserError(`--assume ${unused}: the history has no such outcome or question.`);
-  const lenient = checked.findLast(
+  const relevant = checked.filter((each) => !checked.some((other) => refutes(other, each)));
+  const lenient = relevant.findLast(
     ({ reading }) =>
       ![...reading.choices.values()].some(({ stricter, answer }) => stricter?.includes(answer)),
   );
-  const [first, last] = [checked[0], lenient] as [(typeof checked)[0], (typeof checked)[0]];
-  const { valid } = first.result.verdict;
-  const agree = checked.every(({ result }) => result.verdict.valid === valid);
+  const [first, last] = [checked[0], lenient] as [CheckedReading, CheckedReading];
+  const usual = relevant[0] as CheckedReading;
+  const { valid } = usual.result.verdict;
+  const agree = relevant.every(({ result }) => result.verdict.valid === valid);
   const isDecided = agree && checked.length === pending.length;
   // If the readings disagree, a gap in the usual one comes first, because closing it may change all their verdicts.
-  const why = explainGap(first.result.verdict, isDecided ? checked : [first]);
+  const why = isDecided
+    ? explainGap(usual.result.verdict, checked)
+    : explainGap(first.result.verdict, [first]);
   if (why !== undefined) return asAmbiguous(first.result, why);
   if (isDecided) {
     const { reading, result } = valid === false ? last : first;
@@ -123,6 +132,17 @@ export async function checkReadings(
     first.result,
     `The file has several plausible readings. The history is ${outcomes.join('; ')}${more}.${nested}`,
   );
+}
+
+/** Returns whether the anomaly of one reading also holds for a stricter one, whose search reached a limit. */
+function refutes(lenient: CheckedReading, strict: CheckedReading): boolean {
+  const { verdict } = strict.result;
+  const gaveUp = verdict.valid === 'unknown' && ['budget', 'memory'].includes(verdict.reason);
+  if (!gaveUp || lenient.result.verdict.valid !== false) return false;
+  return strict.reading.choices.values().every(({ id, answer, answers, isStrictFirst }) => {
+    const other = lenient.reading.choices.get(id)?.answer ?? answer;
+    return other === answer || (isStrictFirst === true && answer === answers[0]);
+  });
 }
 
 export function nameVerdict({ valid }: Verdict): string {
