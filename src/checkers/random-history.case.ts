@@ -22,6 +22,8 @@ export interface Shape {
   readonly operationsMin?: number;
   readonly operationsMax?: number;
   readonly processesMax?: number;
+  /** The percentage of indeterminate outcomes, which is random by default. */
+  readonly lostPercent?: number;
   /** Whether to always run on the real object without corruption, which makes the history linearizable. */
   readonly sound?: boolean;
 }
@@ -35,7 +37,7 @@ interface Running {
 export function randomEvents(r: Random, family: Family, shape: Shape = {}): HistoryEvent[] {
   const operations = r.between(shape.operationsMin ?? 2, shape.operationsMax ?? 9);
   const processes = r.between(1, shape.processesMax ?? 5);
-  const lost = r.pick([0, 0, 20, 40]);
+  const lost = shape.lostPercent ?? r.pick([0, 0, 20, 40]);
   const really = shape.sound === true || r.chance(1, 2);
   const events: HistoryEvent[] = [];
   const running = new Map<number, Running>();
@@ -198,6 +200,22 @@ export function counterFamily(step: number, initial: Value, resultsPerTen = 10):
       const sum = any(r, n);
       return f === 'read' ? ok(sum) : hasResult(sum as number) ? ok(value, sum) : ok(value);
     },
+  };
+}
+
+/** A counter whose increments lie between `min` and `max`. If `hasResults` is set, some adds return the sum. */
+export function unevenCounterFamily(min: number, max: number, hasResults = false): Family {
+  const respond = ({ f, value }: Op, sum: number): Outcome =>
+    f === 'read' ? ok(sum) : hasResults && sum % 3 === 0 ? ok(value, sum) : ok(value);
+  return {
+    name: `counter of ${min} to ${max}${hasResults ? ' with results' : ''}`,
+    initial: 2,
+    op: (r) => (r.chance(1, 2) ? op('add', r.between(min, max)) : op('read')),
+    apply(state, request) {
+      const sum = Number(state) + Number(request.value);
+      return { state: sum, outcome: respond(request, sum) };
+    },
+    randomOutcome: (r, request, n) => respond(request, 2 + r.between(0, n) * r.between(min, max)),
   };
 }
 

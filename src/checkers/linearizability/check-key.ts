@@ -5,6 +5,7 @@ import type { Model } from '../checker.ts';
 import { type Columns, isInapplicable, registerColumns, containsAdd } from '../columns.ts';
 import { type ObjectKind, builtInModel } from '../models/models.ts';
 import type { Limits } from '../verdict.ts';
+import { findOutOfBounds, isIntegerCounter, linearizeCounter } from './any-counter.ts';
 import { listPositions } from './append-list.ts';
 import { textPositions } from './append-text.ts';
 import { type Positions, checkChain } from './chain.ts';
@@ -36,6 +37,7 @@ export type AlgorithmUsed =
   | 'chain'
   | 'append-list'
   | 'matching'
+  | 'bounds'
   | 'parts'
   | 'queue'
   | 'inclusion'
@@ -167,8 +169,10 @@ function runFrontier(
 function checkByFastRules(task: KeyTask): KeyResult | undefined {
   const { calls, kind, initial } = task;
   switch (kind) {
-    case 'register':
-      return checkRegister(task);
+    case 'register': {
+      const found = checkRegister(task);
+      return found.result.type === 'not-applicable' ? (checkAnyCounter(task) ?? found) : found;
+    }
     case 'list':
       return checkPositions('append-list', listPositions(calls, initial));
     case 'queue':
@@ -208,6 +212,14 @@ function checkRegister({
   const columns = registerColumns(calls, initial, hasAdd);
   if (isInapplicable(columns)) return { by: 'zones', result: notApplicable(columns.unsupported) };
   return { by: 'zones', result: checkZones(columns, verdictOnly !== true), columns };
+}
+
+function checkAnyCounter({ calls, initial, algorithm, limits }: KeyTask): KeyResult | undefined {
+  if (!containsAdd(calls) || !isIntegerCounter(calls, initial)) return undefined;
+  const conflict = findOutOfBounds(calls, Number(initial));
+  if (conflict !== undefined) return { by: 'bounds', result: { type: 'invalid', conflict } };
+  if (algorithm !== 'auto') return undefined;
+  return { by: 'backtracking', result: linearizeCounter(calls, Number(initial), limits) };
 }
 
 /**

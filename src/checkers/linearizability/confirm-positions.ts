@@ -15,6 +15,7 @@ export function confirmPositions(
   start: Value,
   kind: 'counter' | 'list',
 ): boolean {
+  if (conflict.kind === 'out-of-bounds') return confirmBound(calls, conflict, start);
   const facts = kind === 'list' ? new ListFacts(calls) : new CounterFacts(calls, start);
   if (!facts.isApplicable) return false;
   const call = (row: number): Call => calls[row] as Call;
@@ -54,6 +55,30 @@ export function confirmPositions(
     default:
       return false;
   }
+}
+
+/** Recomputes the bound by choosing, for each add, the possibility that most favors the observed value. */
+function confirmBound(
+  calls: readonly Call[],
+  conflict: Extract<Conflict, { kind: 'out-of-bounds' }>,
+  start: Value,
+): boolean {
+  const { sign } = conflict;
+  const op = calls[conflict.op] as Call;
+  const since = calls[conflict.since];
+  const known = since === undefined ? start : returnedValue(since);
+  const observed = returnedValue(op);
+  if (known === undefined || observed === undefined || (since?.ret ?? -1) > op.call) return false;
+  let bound = Number(known);
+  for (const add of calls) {
+    if (add.invoke.f !== 'add' || add.end?.type === 'fail') continue;
+    const isCertain = add === op || (add.call > (since?.ret ?? -1) && add.ret < op.call);
+    const isPossible = add.call < op.ret && add.ret > (since?.call ?? -1);
+    const delta = Number(add.invoke.value);
+    if (sign * delta > 0 ? isCertain : isPossible) bound += delta;
+  }
+  const value = observed ?? 0;
+  return bound === conflict.bound && (typeof value !== 'number' || sign * value < sign * bound);
 }
 
 /**

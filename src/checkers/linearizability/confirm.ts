@@ -6,7 +6,15 @@
  * brute force, or to the WGL search if it is too long.
  */
 import type { Value } from '../../base/operation.ts';
-import { type Call, type Id, valueId } from '../calls.ts';
+import {
+  type Call,
+  type Id,
+  isDefinite,
+  isIndeterminate,
+  toOp,
+  toOutcome,
+  valueId,
+} from '../calls.ts';
 import type { Model } from '../checker.ts';
 import { bruteForce } from './brute-force.ts';
 import type { Weakened } from './weaken.ts';
@@ -67,6 +75,25 @@ export function confirmLockCounts(calls: readonly Call[], end: number): boolean 
     if (ret <= end) counts.completed++;
   }
   return acquires.completed > releases.invoked + 1 || releases.completed > acquires.invoked;
+}
+
+/** Returns whether no earlier operation leads out of `states`, and `last` is illegal in all of them. */
+export function confirmUnreachable(
+  calls: readonly Call[],
+  last: Call,
+  model: Model<unknown>,
+  states: readonly unknown[],
+): boolean {
+  const keys = new Set(states.map((state) => model.key(state)));
+  const successors = (call: Call): unknown[] =>
+    states
+      .map((state) => model.step(state, toOp(call), toOutcome(call)))
+      .filter((next) => next !== undefined);
+  if (!isDefinite(last) || successors(last).length > 0 || !keys.has(model.key(model.init)))
+    return false;
+  return calls
+    .filter((call) => call.call < last.ret && (isDefinite(call) || isIndeterminate(call)))
+    .every((call) => successors(call).every((next) => keys.has(model.key(next))));
 }
 
 /**

@@ -62,6 +62,17 @@ type Contradiction =
     }
   /** `add` returned before `op` was invoked, but `op` observed too few adds to include it. */
   | { readonly kind: 'no-room'; readonly op: number; readonly add: number }
+  /**
+   * `op` observed a counter below (if `sign` is 1) or above (-1) the bound that follows from the adds since the
+   * observation `since`, or since the initial value if that is -1.
+   */
+  | {
+      readonly kind: 'out-of-bounds';
+      readonly op: number;
+      readonly since: number;
+      readonly bound: number;
+      readonly sign: 1 | -1;
+    }
   /** Two dequeues returned the same element. */
   | { readonly kind: 'taken-twice'; readonly first: number; readonly second: number }
   /**
@@ -140,6 +151,8 @@ export function conflictRows(conflict: Conflict): number[] {
       return [conflict.first, conflict.op];
     case 'no-room':
       return [conflict.add, conflict.op];
+    case 'out-of-bounds':
+      return [conflict.since, conflict.op].filter((row) => row !== -1);
     case 'inverted':
       return [...conflict.links, conflict.before, conflict.after];
     case 'interleaved': {

@@ -3,7 +3,7 @@ import { type Call, valueId } from '../calls.ts';
 import type { Model } from '../checker.ts';
 import { builtInModel } from '../models/models.ts';
 import type { Limits } from '../verdict.ts';
-import { confirmInvalid } from './confirm.ts';
+import { confirmInvalid, confirmUnreachable } from './confirm.ts';
 import type { SearchResult, Conflict } from './conflict.ts';
 import { counterPositions } from './counter.ts';
 import {
@@ -12,6 +12,7 @@ import {
   checkFromAllStates,
   windowsBefore,
 } from './evidence-parts.ts';
+import { describeCall, describeOutcome } from './explain-conflict.ts';
 import { checkFrontier } from './frontier/check-frontier.ts';
 import { modelTask } from './frontier/model-task.ts';
 import { mayFollowStart, possibleInitialStates } from './initial-states.ts';
@@ -51,15 +52,34 @@ export function evidenceFromModel(
   return standaloneEvidence(task, { ...shrunk, models }, confirmed);
 }
 
-/** Finds a window of the history that is not linearizable from any initial state, if there is one. */
-export function evidenceFromAnyState(task: KeyTask, culprit: number): Evidence | undefined {
+/** Blames an operation alone if it is illegal in each of `states`, which are all that the key can reach. */
+export function evidenceFromStates(
+  { calls, model }: KeyTask,
+  culprit: number,
+  states: readonly unknown[],
+): Evidence | undefined {
+  const call = calls[culprit] as Call;
+  if (!confirmUnreachable(calls, call, model, states)) return undefined;
+  const why = `${describeCall(call)} ${describeOutcome(call)}, but that is incorrect in every state that the operations can produce, in any order.`;
+  return { strong: [culprit], optional: [], why, blamed: [culprit], confirmed: true };
+}
+
+/**
+ * Finds a window of the history that is not linearizable from any initial state, if there is one. `reachable` lists all
+ * states of the key, if they are known.
+ */
+export function evidenceFromAnyState(
+  task: KeyTask,
+  culprit: number,
+  reachable?: readonly unknown[],
+): Evidence | undefined {
   const { calls, model, kind } = task;
   const isVersioned = kind === 'versioned' || kind === 'revised';
   for (const { whole, ...full } of windowsBefore(calls, culprit)) {
     const isKept = isVersioned && !whole ? mayFollowStart(full.window) : () => true;
     const window = full.window.filter(isKept);
     const rows = full.rows.filter((_, i) => isKept(full.window[i] as Call));
-    const initialStates = whole ? [model.init] : possibleInitialStates(kind, window);
+    const initialStates = whole ? [model.init] : (possibleInitialStates(kind, window) ?? reachable);
     if (initialStates === undefined) continue;
     // The versioned models look ahead, and must not draw on operations that the evidence omits.
     const modelsFor = (part: readonly Call[]): Model<unknown>[] => {

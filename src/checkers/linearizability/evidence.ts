@@ -12,7 +12,12 @@ import { classifyConflict } from './anomaly-form.ts';
 import { confirmPositions } from './confirm-positions.ts';
 import { confirmInvalid, confirmLockCounts } from './confirm.ts';
 import { type Conflict, blamedRows, findCulprit, conflictRows } from './conflict.ts';
-import { evidenceFromAnyState, evidenceFromModel } from './evidence-by-model.ts';
+import {
+  evidenceFromAnyState,
+  evidenceFromModel,
+  evidenceFromStates,
+} from './evidence-by-model.ts';
+import { listReachableStates } from './frontier/model-task.ts';
 import {
   evidenceFromShrinking,
   evidenceFromWindow,
@@ -90,6 +95,10 @@ function findEvidence(task: KeyTask, keyResult: KeyResult, conflict: Conflict): 
     case 'chain':
     case 'append-list':
       return evidenceFromPositions(task, keyResult.by === 'chain' ? 'counter' : 'list', conflict);
+    case 'bounds': {
+      const confirmed = confirmPositions(task.calls, conflict, task.initial, 'counter');
+      return { ...plainEvidence(task, conflict), confirmed };
+    }
     case 'queue':
     case 'inclusion':
       return evidenceFromRule(task, keyResult, conflict);
@@ -185,6 +194,12 @@ function evidenceFromSearch(task: KeyTask, keyResult: KeyResult, conflict: Confl
   const invoked = firstWhere(calls.length, (row) => (calls[row] as Call).call > end);
   const prefixWhere = (predicate: (call: Call) => boolean): number[] =>
     rowsWhere(invoked, (row) => predicate(calls[row] as Call));
+  const prefix = calls.slice(0, invoked);
+  // Shrinking cannot drop indeterminate operations, and it knows no initial states for a window of a custom model.
+  const needsStates = kind === undefined || (kind === 'register' && prefix.some(isIndeterminate));
+  const states = needsStates ? listReachableStates(prefix, model) : undefined;
+  const impossible = states && evidenceFromStates(task, culprit, states);
+  if (impossible !== undefined) return impossible;
   // An add without a result has no columnar form, so a prefix that contains one cannot be shrunk as a register.
   const fromPrefix = (): Evidence | undefined =>
     keyResult.by === 'matching'
@@ -197,7 +212,9 @@ function evidenceFromSearch(task: KeyTask, keyResult: KeyResult, conflict: Confl
   const shrunk =
     kind === 'register' ? (evidenceFromWindow(task, culprit) ?? fromPrefix()) : undefined;
   const candidateEvidence =
-    shrunk ?? evidenceFromAnyState(task, culprit) ?? evidenceFromModel(task, keyResult, conflict);
+    shrunk ??
+    evidenceFromAnyState(task, culprit, states) ??
+    evidenceFromModel(task, keyResult, conflict);
   if (
     candidateEvidence === undefined &&
     keyResult.by === 'matching' &&

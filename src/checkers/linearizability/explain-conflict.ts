@@ -53,6 +53,8 @@ export function explainConflict(
       const add = op(conflict.add);
       return `${describeCall(read)} ${describeOutcome(read)}, which cannot include all the updates that completed before it began, such as ${describeCall(add)}.`;
     }
+    case 'out-of-bounds':
+      return explainOutOfBounds(op(conflict.op), calls[conflict.since], conflict);
     case 'taken-twice': {
       const x = op(conflict.first);
       const y = op(conflict.second);
@@ -103,6 +105,18 @@ export function explainWindow(calls: readonly Call[], last: Call): string {
       ? ''
       : ` while also explaining ${joinList(observations.map((call) => `that ${describeCall(call)} ${describeOutcome(call)}`))}`;
   return `${describeCall(last)} ${describeOutcome(last)}. Whatever the key held at ${formatMoment(first.invoke)}, no order of the subsequent operations produces that result${observationsClause}.`;
+}
+
+function explainOutOfBounds(
+  call: Call,
+  since: Call | undefined,
+  { bound, sign }: { readonly bound: number; readonly sign: number },
+): string {
+  const premise =
+    since === undefined
+      ? 'the initial value and the adds'
+      : `${describeCall(since)} ${describeOutcome(since)} before it began. That value and the adds since then`;
+  return `${describeCall(call)} ${describeOutcome(call)}. However, ${premise} make the counter at ${sign > 0 ? 'least' : 'most'} ${bound}, whichever concurrent or indeterminate adds took effect.`;
 }
 
 /** Both counts include the operation itself if it is an update. */

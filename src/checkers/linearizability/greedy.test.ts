@@ -50,3 +50,27 @@ test('gives up soon after a violation, and at the limit of steps', () => {
   expect(steps).toBeLessThan(30_000);
   expect(searchGreedily(calls, model, 10)).toBeUndefined();
 });
+
+test('linearizes a long history with timeouts and unique values', () => {
+  const shape = { operationsMin: 5000, operationsMax: 5000, processesMax: 10, sound: true };
+  for (let seed = 0; seed < 5; seed++) {
+    const events = randomEvents(random(seed), registerFamily(0), { ...shape, lostPercent: 5 });
+    const calls = callsByKey(events)[0]?.calls ?? [];
+    const model = builtInModel('register', calls, null);
+    const order = searchGreedily(calls, model);
+    expect(order, `seed ${seed}`).toBeDefined();
+    expect(verifyLinearization(calls, order ?? [], model)).toBeUndefined();
+  }
+});
+
+test('finds an old indeterminate write that takes effect late', () => {
+  const writes = Array.from({ length: 100 }, (_, i) => [i, 'write', i, 'info'] as const);
+  const events = [...writes, [100, 'read', 3, 'ok'] as const]
+    .flatMap(([process, f, value, type]) => [
+      { process, f, value, type: 'invoke' as const },
+      { process, f, value, type },
+    ])
+    .map((event, index) => ({ ...event, index, time: index }));
+  const calls = callsByKey(events)[0]?.calls ?? [];
+  expect(searchGreedily(calls, builtInModel('register', calls, null))).toEqual([3, 100]);
+});

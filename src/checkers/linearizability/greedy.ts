@@ -12,12 +12,15 @@ const BASE_STEPS = 5000;
 const STEPS_PER_OPERATION = 100;
 /** Dead ends are forgotten once the search is this many operations past them. */
 const MEMORY_DEPTH = 64;
+/** The number of indeterminate operations that count as recent, and so as likely to take effect now. */
+const RECENT_MAX = 16;
 
 /** The classes of choices, in the order in which they are tried. The *due* operation is the one that returns first. */
 const KEEPS_STATE = 0;
 const IS_DUE = 1;
 const ENABLES_DUE = 2;
 const OTHER = 3;
+const INDETERMINATE = 4;
 /** Marks a choice that has no alternative. */
 const FORCED = NEVER;
 
@@ -36,6 +39,8 @@ interface Candidate<S> {
   depth: number;
   invoked: number;
   nextChoice: number;
+  isLinearized: boolean;
+  hasRecalled: boolean;
 }
 
 /** Returns the rows of a linearization, or undefined if it found none. Errors thrown by the model propagate. */
@@ -52,6 +57,10 @@ class GreedySearch<S> {
   readonly #model: Model<S>;
   /** The operations that may be linearized next, in the order of their returns. */
   readonly #open: Candidate<S>[] = [];
+  /** The indeterminate operations that have been invoked. They accumulate, so most steps must not visit them. */
+  readonly #indeterminate: Candidate<S>[] = [];
+  /** The last one that a search of them all has found useful. */
+  #recalled: Candidate<S> | undefined;
   /** The rows of the linearized operations, and those among them that a backtrack may return to. */
   readonly #order: number[] = [];
   readonly #path: Candidate<S>[] = [];
@@ -93,12 +102,13 @@ class GreedySearch<S> {
     for (; this.#invoked < this.#calls.length; this.#invoked++) {
       const call = this.#calls[this.#invoked] as Call;
       if (open.length > 0 && call.call > (open[0] as Candidate<S>).ret) break;
-      if (open.length === 0 && this.#takeIfIsolated(call)) continue;
+      if (open.length === 0 && this.#indeterminate.length === 0 && this.#takeIfIsolated(call))
+        continue;
       if (isDefinite(call)) this.#insert(this.#createCandidate(call, call.ret));
       else if (isIndeterminate(call) && call.invoke.f !== 'read')
-        this.#insert(this.#createCandidate(call, NEVER));
+        this.#indeterminate.push(this.#createCandidate(call, NEVER));
     }
-    return open.length > 0 && (open[0] as Candidate<S>).ret !== NEVER;
+    return open.length > 0;
   }
 
   /** Linearizes an operation that overlaps no other, if that is legal. With many keys, most operations are like this. */
@@ -131,6 +141,8 @@ class GreedySearch<S> {
       depth: 0,
       invoked: 0,
       nextChoice: 0,
+      isLinearized: false,
+      hasRecalled: false,
     };
   }
 
@@ -148,13 +160,12 @@ class GreedySearch<S> {
     const size = open.length;
     const state = this.#state;
     const due = open[0] as Candidate<S>;
-    if (size === 1) return this.#take(0, this.#step(state, due), FORCED);
+    if (size === 1 && this.#indeterminate.length === 0)
+      return this.#take(0, this.#step(state, due), FORCED);
     for (let kind = KEEPS_STATE; kind <= OTHER; kind++) {
       const end = kind === IS_DUE ? 1 : size;
       for (let at = Math.max(first - kind * size, kind > IS_DUE ? 1 : 0); at < end; at++) {
         const candidate = open[at] as Candidate<S>;
-        // An indeterminate operation need not take effect, so it is used only where it helps at once.
-        if (candidate.ret === NEVER && kind !== ENABLES_DUE) continue;
         const next = this.#step(state, candidate);
         if (next === undefined || (next === state) !== (kind === KEEPS_STATE)) continue;
         if (kind >= ENABLES_DUE && (this.#step(next, due) !== undefined) !== (kind === ENABLES_DUE))
@@ -163,7 +174,41 @@ class GreedySearch<S> {
         return this.#take(at, next, isForced ? FORCED : kind * size + at + 1);
       }
     }
+    return this.#advanceIndeterminate(Math.max(0, first - INDETERMINATE * size));
+  }
+
+  /** Applies a recent or recalled indeterminate operation that makes an open one legal. */
+  #advanceIndeterminate(first: number): boolean {
+    if (this.#indeterminate.length === 0) return false;
+    const blocked = this.#open.filter((each) => this.#step(this.#state, each) === undefined);
+    if (blocked[0] !== undefined && blocked[0] === this.#open[0]) this.#recall(blocked[0]);
+    for (let age = first; age <= RECENT_MAX && blocked.length > 0; age++) {
+      const candidate = age === RECENT_MAX ? this.#recalled : this.#indeterminate.at(-1 - age);
+      if (candidate === undefined || !this.#enables(candidate, blocked)) continue;
+      const nextChoice = INDETERMINATE * this.#open.length + age + 1;
+      this.#linearize(candidate, this.#step(this.#state, candidate) as S, nextChoice);
+      return true;
+    }
     return false;
+  }
+
+  /** Searches all indeterminate operations, once, for one that makes `due` legal. */
+  #recall(due: Candidate<S>): void {
+    if (due.hasRecalled) return;
+    due.hasRecalled = true;
+    const blocked = [due];
+    const found = this.#indeterminate.findLast((each) => this.#enables(each, blocked));
+    this.#recalled = found ?? this.#recalled;
+  }
+
+  /** These steps are not counted, because the limit is meant to end the backtracking that causes them. */
+  #enables({ isLinearized, op, outcome }: Candidate<S>, blocked: readonly Candidate<S>[]): boolean {
+    const model = this.#model;
+    const next = isLinearized ? undefined : model.step(this.#state, op, outcome);
+    return (
+      next !== undefined &&
+      blocked.some((each) => model.step(next, each.op, each.outcome) !== undefined)
+    );
   }
 
   #step(state: S, { op, outcome }: Candidate<S>): S | undefined {
@@ -181,6 +226,12 @@ class GreedySearch<S> {
     const candidate = open[at] as Candidate<S>;
     for (let i = at + 1; i < open.length; i++) open[i - 1] = open[i] as Candidate<S>;
     open.pop();
+    this.#linearize(candidate, next, nextChoice);
+    return true;
+  }
+
+  #linearize(candidate: Candidate<S>, next: S, nextChoice: number): void {
+    candidate.isLinearized = true;
     candidate.before = this.#state;
     candidate.hash = this.#hash;
     candidate.depth = this.#order.length;
@@ -188,7 +239,6 @@ class GreedySearch<S> {
     candidate.nextChoice = nextChoice;
     this.#path.push(candidate);
     this.#append(candidate.row, next);
-    return true;
   }
 
   /** Undoes the last choice, and returns the number of the next one to try in its place. */
@@ -199,7 +249,10 @@ class GreedySearch<S> {
     let kept = 0;
     for (const candidate of open) if (candidate.row < last.invoked) open[kept++] = candidate;
     while (open.length > kept) open.pop();
-    this.#insert(last);
+    while ((this.#indeterminate.at(-1)?.row ?? -1) >= last.invoked) this.#indeterminate.pop();
+    if ((this.#recalled?.row ?? -1) >= last.invoked) this.#recalled = undefined;
+    last.isLinearized = false;
+    if (last.ret !== NEVER) this.#insert(last);
     while (this.#order.length > last.depth) this.#order.pop();
     this.#hash = last.hash;
     this.#state = last.before;

@@ -113,7 +113,8 @@ function lookAhead(calls: readonly Call[], initial: Value, isConsecutive: boolea
   const isExact =
     isFresh && isConsecutive && neverRestarts && updates.every(({ invoke }) => invoke.f !== 'cas');
   const versionOf = new Map<Id, number>();
-  for (const call of isUnique ? calls.filter(isOk) : []) {
+  // The first response decides, so that a later one that contradicts it is the one that is blamed.
+  for (const call of isUnique ? calls.filter(isOk).sort((x, y) => y.ret - x.ret) : []) {
     const value =
       call.invoke.f === 'read'
         ? (call.end?.value ?? null)

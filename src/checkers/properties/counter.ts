@@ -14,6 +14,7 @@ import {
   isOk,
   describeInvocation,
 } from '../calls.ts';
+import { computeBounds } from '../counter-bounds.ts';
 import { Findings } from './findings.ts';
 import {
   type Calls,
@@ -23,13 +24,6 @@ import {
   oncePerHistory,
   keyAnomaly,
 } from './property.ts';
-import { sweep } from './sweep.ts';
-
-/** The lowest and highest value that each operation may observe, by its position among the calls of its key. */
-interface Bounds {
-  readonly lower: readonly number[];
-  readonly upper: readonly number[];
-}
 
 export const counter: Property = {
   name: 'counter',
@@ -45,14 +39,15 @@ export const counter: Property = {
     const initial = initialCount(calls);
     if (initial === undefined) return notCheckable('The initial value is not a number.');
     for (const keyCalls of keys.values()) {
-      const bounds = computeBounds(keyCalls, initial);
+      const lowerBounds = computeBounds(keyCalls, initial, 1).values;
+      const upperBounds = computeBounds(keyCalls, initial, -1).values;
       keyCalls.forEach((call, position) => {
         if (call.invoke.f === 'add') count.adds++;
         const observed = observedValue(call);
         if (observed === undefined) return;
         count.observations++;
-        const lower = bounds.lower[position] as number;
-        const upper = bounds.upper[position] as number;
+        const lower = lowerBounds[position] as number;
+        const upper = upperBounds[position] as number;
         count.widest = Math.max(count.widest, upper - lower);
         if (typeof observed === 'number' && observed >= lower && observed <= upper) return;
         count.outOfBounds++;
@@ -88,12 +83,12 @@ export const counter: Property = {
     const initial = initialCount(calls);
     if (observation === undefined || initial === undefined) return [];
     const keyCalls = calls.all.filter(({ invoke }) => invoke.key === observation.invoke.key);
-    const { lower, upper } = computeBounds(keyCalls, initial);
     const at = keyCalls.indexOf(observation);
     const field = observation.invoke.f === 'read' ? 'value' : 'result';
-    return [(upper[at] as number) + 1, (lower[at] as number) - 1].map((value) =>
-      withResult(calls, observation, { [field]: value }),
-    );
+    return ([-1, 1] as const).map((sign) => {
+      const bound = computeBounds(keyCalls, initial, sign).values[at] as number;
+      return withResult(calls, observation, { [field]: bound - sign });
+    });
   },
 };
 
@@ -150,36 +145,4 @@ function outOfBoundsAnomaly(
 ): Anomaly {
   const why = `${describeInvocation(call)} returned ${observed}, but the acknowledged and concurrent adds allow only ${lower === upper ? lower : `${lower} to ${upper}`}.`;
   return keyAnomaly('out-of-bounds', why, [call], { lower, upper });
-}
-
-/** Computes the bounds from the adds that returned before an operation began, and those that began before it returned. */
-function computeBounds(calls: readonly Call[], initial: number): Bounds {
-  const lower = calls.map(() => 0);
-  const upper = calls.map(() => 0);
-  const definite = { increments: 0, decrements: 0 };
-  const possible = { increments: 0, decrements: 0 };
-  // The sum that an add returns always includes its own delta, so that delta counts as definite for the add itself.
-  sweep(
-    calls,
-    (call, position) => {
-      const delta = deltaOf(call);
-      lower[position] = initial + definite.increments + Math.max(delta, 0);
-      upper[position] = initial + definite.decrements + Math.min(delta, 0);
-      possible.increments += Math.max(delta, 0);
-      possible.decrements += Math.min(delta, 0);
-    },
-    (call, position) => {
-      const delta = deltaOf(call);
-      (lower[position] as number) += possible.decrements;
-      (upper[position] as number) += possible.increments;
-      definite.increments += Math.max(delta, 0);
-      definite.decrements += Math.min(delta, 0);
-    },
-  );
-  return { lower, upper };
-}
-
-/** Returns the amount by which an operation may have changed the counter. */
-function deltaOf(call: Call): number {
-  return call.invoke.f === 'add' && !isFailed(call) ? (call.invoke.value as number) : 0;
 }

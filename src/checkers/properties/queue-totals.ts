@@ -10,7 +10,7 @@ import { type Call, isFailed, isIndeterminate, isOk } from '../calls.ts';
 import { hasFinalReads } from './final-reads.ts';
 import { type Staleness, inferLossRule } from './loss-rule.ts';
 import type { Calls } from './property.ts';
-import { sweep } from './sweep.ts';
+import { sweep } from '../sweep.ts';
 import { ValueIndex } from '../value-index.ts';
 
 /** The enqueues that were acknowledged before the queue was found empty, but that no dequeue matches. */

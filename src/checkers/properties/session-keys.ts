@@ -16,7 +16,7 @@ import { listPositions } from '../linearizability/append-list.ts';
 import { checkChain } from '../linearizability/chain.ts';
 import { checkZones } from '../linearizability/zones.ts';
 import type { SessionObject } from './session-history.ts';
-import { sweep } from './sweep.ts';
+import { sweep } from '../sweep.ts';
 
 /** Returns the keys on which a session guarantee may be violated. */
 export function suspectKeys(

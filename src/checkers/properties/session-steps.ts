@@ -15,7 +15,7 @@ import {
   writtenBy,
 } from './session-history.ts';
 import type { Guarantee } from './session-violation.ts';
-import { sweep } from './sweep.ts';
+import { sweep } from '../sweep.ts';
 import { NONE, isSameValue } from '../value-index.ts';
 
 export interface SessionVisitor {

@@ -100,12 +100,12 @@ function createTier(name: TierName, overrides: Partial<Tier>): Tier {
 /**
  * Returns the search strategies to try for a task, in order. An indeterminate operation that can be applied repeatedly,
  * such as an add, may produce infinitely many states. The `relaxed` strategy is therefore limited to registers, which
- * have no more states than values.
+ * have no more states than values, and to models whose states were enumerated.
  */
 function selectTiers(task: Task): readonly Tier[] {
   if (task.late === true) return [DEPTH_FIRST_TIER, ...selectTiers({ ...task, late: false })];
   if (!hasIndeterminate(task)) return DEFAULT_TIERS;
-  if (task.moves.register !== undefined) return INDETERMINATE_TIERS;
+  if (task.moves.register !== undefined || task.moves.isFinite === true) return INDETERMINATE_TIERS;
   return INDETERMINATE_TIERS.filter(({ lost }) => lost !== 'freely');
 }
 
@@ -166,8 +166,9 @@ function interpretOutcome(
   if (outcome.type === 'gave up')
     return { type: 'undecided', reason: outcome.reason, at, width: outcome.open };
   const provesInvalid =
-    outcome.type === 'died' &&
-    (invalid === 'always' || (invalid === 'if nothing was cut' && !outcome.cut));
+    outcome.type === 'impossible' ||
+    (outcome.type === 'died' &&
+      (invalid === 'always' || (invalid === 'if nothing was cut' && !outcome.cut)));
   return provesInvalid
     ? { type: 'invalid', conflict: { kind: 'exhausted', op: at } }
     : { type: 'undecided', reason: 'budget', at, width: 0 };

@@ -7,7 +7,7 @@ import { type Call, NEVER, isDefinite, isIndeterminate, toOp, toOutcome } from '
 import type { Foreseen, Foresight, Model } from '../../checker.ts';
 import { ValueIndex } from '../../value-index.ts';
 import { collectRanks } from '../ranks.ts';
-import type { Transitions, Task } from './task.ts';
+import { type Transitions, type Task, hasIndeterminate } from './task.ts';
 
 /**
  * Builds the input of the frontier search for one key. Errors thrown by the model propagate, both from this function
@@ -32,15 +32,27 @@ export function modelTask<S>(calls: readonly Call[], model: Model<S>): Task {
   const tableMax = isObservedLate ? 0 : TABLE_MAX;
   const foresight = model.foresee?.(buildLookahead(selected));
   const { call, ret } = collectRanks(selected);
+  const moves = new ModelTransitions(model, all, all.length, tableMax, foresight);
+  if (foresight === undefined && hasIndeterminate({ ret })) moves.enumerate();
   return {
     n: rows.length,
     kind: new Int32Array(kind),
     call,
     ret,
     row: new Int32Array(rows),
-    moves: new ModelTransitions(model, all, all.length, tableMax, foresight),
+    moves,
     late: isObservedLate,
   };
+}
+
+/** Returns the states that the operations can reach in any order and with any repetition, if they are few. */
+export function listReachableStates<S>(
+  calls: readonly Call[],
+  model: Model<S>,
+): readonly S[] | undefined {
+  const kinds = new Kinds(model);
+  for (const call of calls) if (isDefinite(call) || isIndeterminate(call)) kinds.numberOf(call);
+  return new ModelTransitions(model, kinds.all, kinds.all.length, TABLE_MAX).enumerate();
 }
 
 /** Builds the view of the whole history that is passed to a model's `foresee`. */
@@ -110,12 +122,16 @@ export class Kinds<S> {
 const TABLE_MAX = 1 << 23;
 const UNKNOWN = -2;
 
+/** The states of a model are enumerated only if there are at most this many. */
+const ENUMERATED_STATES_MAX = 256;
+
 export class ModelTransitions<S> implements Transitions {
   readonly init: number;
   readonly kinds: number;
   readonly pure: Uint8Array;
   readonly reset: Uint8Array;
   readonly total: Uint8Array;
+  isFinite = false;
   readonly #model: Model<S>;
   readonly #all: readonly Kind[];
   readonly #foresight: Foresight<S> | undefined;
@@ -160,6 +176,33 @@ export class ModelTransitions<S> implements Transitions {
     this.total[kindId] = Number((total && this.#foresight === undefined) || reset);
   }
 
+  /**
+   * Returns the states that any sequence of the operations can reach, unless there are too many. The complete table then
+   * reveals the traits that the model does not declare.
+   */
+  enumerate(): readonly S[] | undefined {
+    try {
+      for (let state = 0; state < this.size; state++)
+        for (let kind = 0; kind < this.kinds; kind++)
+          if (this.step(state, kind) >= ENUMERATED_STATES_MAX) return undefined;
+    } catch {
+      // A model may rely on never seeing an order that real time rules out. The search reports any other error.
+      return undefined;
+    }
+    for (let kind = 0; kind < this.kinds; kind++) this.#inferTraits(kind);
+    this.isFinite = true;
+    return this.#states;
+  }
+
+  #inferTraits(kind: number): void {
+    const nextStates = this.#states.map((_, state) => this.step(state, kind));
+    if (nextStates.every((next, state) => next === state || next < 0)) this.pure[kind] = 1;
+    else if (!nextStates.includes(-1)) {
+      this.total[kind] = 1;
+      if (nextStates.every((next) => next === nextStates[0])) this.reset[kind] = 1;
+    }
+  }
+
   step(state: number, kind: number): number {
     const index = state * this.kinds + kind;
     if (index < this.#table.length) {
@@ -176,6 +219,10 @@ export class ModelTransitions<S> implements Transitions {
       this.#table[index] = nextState;
     }
     return nextState;
+  }
+
+  isImpossible(kind: number): boolean {
+    return this.isFinite && this.#states.every((_, state) => this.step(state, kind) < 0);
   }
 
   viable(state: number, kind: number): boolean {

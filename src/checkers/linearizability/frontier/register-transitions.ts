@@ -33,6 +33,11 @@ export class RegisterTransitions implements Transitions {
     this.register.refuses[kindId] = f === FAILED_CAS ? a : -1;
   }
 
+  isImpossible(kindId: number): boolean {
+    const requiredValue = this.register.needs[kindId] as number;
+    return requiredValue > this.init && !this.register.writes.includes(requiredValue);
+  }
+
   step(state: number, kindId: number): number {
     const { needs, writes, refuses } = this.register;
     const requiredValue = needs[kindId] as number;

@@ -39,6 +39,8 @@ export type SearchOutcome =
       readonly cut: boolean;
       readonly states: readonly number[];
     }
+  /** Operation `at` is illegal in every state, so no use of the indeterminate operations can help. */
+  | { readonly type: 'impossible'; readonly at: number }
   | {
       readonly type: 'gave up';
       readonly reason: 'budget' | 'memory';
@@ -96,7 +98,7 @@ export class Search {
   #walk(): SearchOutcome {
     const frontier = this.#frontier;
     const { events } = this.#timeline;
-    const { ret } = this.#task;
+    const { ret, kind, moves } = this.#task;
     for (let rank = 0; rank < events.length; rank++) {
       const code = events[rank] as number;
       if (code < 0) continue;
@@ -108,6 +110,8 @@ export class Search {
       }
       frontier.applyCalls();
       if (this.#pass(op, rank)) continue;
+      if (this.#options.lost === 'when needed' && moves.isImpossible(kind[op] as number))
+        return { type: 'impossible', at: op };
       const resumeRank = this.#backtrack(rank);
       if (resumeRank === undefined)
         return { type: 'died', at: op, cut: this.#cut, states: frontier.now.states() };

@@ -21,6 +21,10 @@ export interface Transitions {
   readonly total: Uint8Array;
   /** Returns false only if this kind of operation is illegal in `state` and in every state reachable from it. */
   viable?(state: number, kind: number): boolean;
+  /** Returns true only if this kind of operation is illegal in every reachable state. */
+  isImpossible(kind: number): boolean;
+  /** Whether the operations are known to reach few states, however often each is applied. */
+  readonly isFinite?: boolean;
   /** Additional facts that are available for registers, whose states are values. */
   readonly register?: RegisterFacts;
 }

@@ -17,7 +17,7 @@ type OfRegisters = Exclude<TierName, 'depth'>;
 const TIERS: Readonly<Record<OfRegisters, { valid: boolean; invalid: boolean }>> = {
   widening: { valid: true, invalid: true },
   exact: { valid: true, invalid: true },
-  'when needed': { valid: true, invalid: false },
+  'when needed': { valid: true, invalid: true },
   relaxed: { valid: false, invalid: true },
   ranked: { valid: true, invalid: false },
 };

@@ -1,5 +1,5 @@
-import { type Call, NEVER } from '../calls.ts';
-import { Prefetcher } from '../prefetch.ts';
+import { type Call, NEVER } from './calls.ts';
+import { Prefetcher } from './prefetch.ts';
 
 /** Receives an operation and its position in the list of calls. */
 type Visitor = (call: Call, position: number) => void;
