@@ -5,6 +5,7 @@
  *     npm run build && node bench/command.ts [--operations 1000000] [--rounds 5] [--porcupine PATH]
  *     npm run build && node bench/command.ts --models all|NAME,… [--operations 1000000] [--rounds 5] [--to jsonl]
  *         [--checkout DIRECTORY]
+ *     npm run build && node bench/command.ts --models all|NAME,… --timeouts 5 --operations 10000,100000 [--limit 10]
  *     npm run build && node bench/command.ts --large FILE --operations 5e7 [--keys 5000] [--at-once KEYS]
  *
  * The table shows the minimum CPU time in seconds over several interleaved rounds, because that is least sensitive to
@@ -15,6 +16,12 @@
  * `--models` measures a valid and an invalid EDN history of each built-in model and property, including the report.
  * With `--to`, the history is first converted to that format of `hermes convert`. With `--checkout`, the
  * CPU time and the memory are compared with another built checkout of hermes instead of the ceiling.
+ *
+ * A NAME selects the rows whose names contain it, so `model` selects every model.
+ *
+ * With `--timeouts`, that percentage of the requests times out. Each history is checked once by the command and once by
+ * the library, and the ratios compare the command with itself on a valid history without timeouts. The library's time
+ * includes the explanation, but not the startup or the reading. A check is killed after `--limit` seconds.
  *
  * `--large` instead measures the time and memory for one EDN history with 30 clients. FILE is generated if it does not
  * exist (compressed if it ends in .gz) and kept, because generating it takes longer than checking it. `--at-once` limits
@@ -29,8 +36,8 @@ import { parseArgs } from 'node:util';
 import type { TxnKind } from '../src/history/columnar/txns.ts';
 import { writeHistory } from './check-histories.ts';
 import { METER } from './meter.ts';
-import { writeModelHistory } from './model-histories.ts';
-import { OBJECTS } from './model-objects.ts';
+import { type Variant, writeModelHistory } from './model-histories.ts';
+import { type BenchObject, OBJECTS } from './model-objects.ts';
 import { verifyPorcupine } from './porcupine.ts';
 import { writeTxns } from './txn-histories.ts';
 
@@ -40,6 +47,8 @@ const { values: flags } = parseArgs({
   options: {
     operations: { type: 'string', default: '1000000' },
     models: { type: 'string' },
+    timeouts: { type: 'string' },
+    limit: { type: 'string', default: '600' },
     to: { type: 'string' },
     checkout: { type: 'string' },
     large: { type: 'string' },
@@ -49,7 +58,8 @@ const { values: flags } = parseArgs({
     porcupine: { type: 'string', default: process.env['HERMES_PORCUPINE'] ?? '' },
   },
 });
-const operations = Number(flags.operations);
+const sizes = flags.operations.split(',').map(Number);
+const [operations = 0] = sizes;
 const porcupine = verifyPorcupine(flags.porcupine);
 
 interface Row {
@@ -132,7 +142,7 @@ function measure(row: Row, path: string): string[] {
 }
 
 const print = (cells: readonly string[]): void =>
-  console.log(cells.map((cell, i) => (i === 0 ? cell.padEnd(24) : cell.padStart(16))).join(''));
+  console.log(cells.map((cell, i) => (i === 0 ? cell.padEnd(26) : cell.padStart(16))).join(''));
 
 function measureLarge(path: string): string {
   const keys = Number(flags.keys);
@@ -154,6 +164,12 @@ function measureLarge(path: string): string {
   ].join(', ');
 }
 
+const LIMITED = {
+  encoding: 'utf8',
+  timeout: Number(flags.limit) * 1000,
+  killSignal: 'SIGKILL',
+} as const;
+
 interface Usage {
   readonly status: number | null;
   readonly cpu: number;
@@ -164,7 +180,7 @@ function measureCheck(checkout: string, args: readonly string[]): Usage {
   const { status, output } = spawnSync(
     process.execPath,
     ['--import', METER, join(checkout, 'bin/run.js'), 'check', ...args],
-    { stdio: ['ignore', 'ignore', 'ignore', 'pipe'], encoding: 'utf8' },
+    { stdio: ['ignore', 'ignore', 'ignore', 'pipe'], ...LIMITED },
   );
   const used = JSON.parse(output[3] || '{}') as NodeJS.ResourceUsage;
   const cpu = (used.userCPUTime + used.systemCPUTime) / 1e6;
@@ -194,31 +210,81 @@ function measureModel(path: string, args: readonly string[], expectedStatus: num
   ];
 }
 
-/** Returns the path of a copy of the history in the format of `--to`, or its own path without that flag. */
-function convert(path: string): string {
-  if (flags.to === undefined) return path;
-  const copy = `${path}.${flags.to}`;
-  execFileSync(process.execPath, [here('../bin/run.js'), 'convert', path, copy, '--to', flags.to]);
+/** Returns the path of a copy of the history in the format `to`, or its own path if there is none. */
+function convert(path: string, to = flags.to): string {
+  if (to === undefined) return path;
+  const copy = `${path}.${to}`;
+  execFileSync(process.execPath, [here('../bin/run.js'), 'convert', path, copy, '--to', to]);
   return copy;
 }
 
-function measureModels(directory: string, names: readonly string[]): void {
+function selectObjects(): [string, BenchObject][] {
+  const names = flags.models?.split(',') ?? [];
+  return [...OBJECTS].filter(([row]) => names.some((name) => name === 'all' || row.includes(name)));
+}
+
+function measureModels(directory: string): void {
   print(['model or property', 'valid', 'memory', 'invalid', 'memory']);
   const path = join(directory, 'model.edn');
-  for (const [name, object] of OBJECTS) {
-    if (!names.includes('all') && !names.includes(object.flags.at(-1) as string)) continue;
+  for (const [name, object] of selectObjects()) {
     const cells = (object.hasNoAnomalies === true ? [false] : [false, true]).flatMap((isFaulty) => {
-      writeModelHistory(path, object, operations, isFaulty);
+      writeModelHistory(path, object, { operations, isFaulty });
       return measureModel(convert(path), object.flags, Number(isFaulty));
     });
     print([name, ...cells]);
   }
 }
 
+function measureLibrary(path: string, args: readonly string[]): Pick<Usage, 'status' | 'cpu'> {
+  const script = [here('./check-by-library.ts'), convert(path, 'jsonl'), ...args];
+  const { status, stdout } = spawnSync(process.execPath, script, LIMITED);
+  return { status, cpu: Number(stdout) };
+}
+
+/** Returns the CPU times of the command and of the library, or else what went wrong. */
+function measureVariant(
+  path: string,
+  object: BenchObject,
+  variant: Variant,
+  baseline: number,
+): string[] {
+  writeModelHistory(path, object, variant);
+  const describe = ({ status, cpu }: Pick<Usage, 'status' | 'cpu'>, suffix = ''): string => {
+    if (status === null) return `> ${flags.limit}`;
+    return `${cpu.toFixed(2)}${status === Number(variant.isFaulty) ? suffix : `, exit ${status}`}`;
+  };
+  const command = measureCheck(here('..'), [...object.flags, path]);
+  const ratio = `, × ${(command.cpu / baseline).toFixed(1)}`;
+  return [describe(command, ratio), describe(measureLibrary(path, object.flags))];
+}
+
+function measureTimeouts(directory: string, timeouts: number): void {
+  print([
+    'model or property',
+    'operations',
+    'no timeouts',
+    'valid',
+    'library',
+    'invalid',
+    'library',
+  ]);
+  const path = join(directory, 'model.edn');
+  for (const [name, object] of selectObjects())
+    for (const size of sizes) {
+      writeModelHistory(path, object, { operations: size, isFaulty: false });
+      const { cpu } = measureCheck(here('..'), [...object.flags, path]);
+      const cells = (object.hasNoAnomalies === true ? [false] : [false, true]).flatMap((isFaulty) =>
+        measureVariant(path, object, { operations: size, isFaulty, timeouts }, cpu),
+      );
+      print([name, String(size), cpu.toFixed(2), ...cells]);
+    }
+}
+
 const dir = mkdtempSync(join(tmpdir(), 'hermes-bench-'));
 try {
-  console.log(`${operations} operations; ${cpus().length} cores, ${cpus()[0]?.model}`);
-  if (flags.models !== undefined) measureModels(dir, flags.models.split(','));
+  console.log(`${flags.operations} operations; ${cpus().length} cores, ${cpus()[0]?.model}`);
+  if (flags.timeouts !== undefined) measureTimeouts(dir, Number(flags.timeouts));
+  else if (flags.models !== undefined) measureModels(dir);
   else if (flags.large === undefined) {
     print(['history', 'hermes check', 'ceiling', 'Porcupine', 'elapsed']);
     for (const row of rows()) {

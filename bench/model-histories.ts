@@ -11,18 +11,26 @@ interface Pending {
   completion?: { readonly type: string; readonly value: string };
 }
 
-/** Writes one history. If `isFaulty` is set, one response near the end is incorrect. */
+export interface Variant {
+  readonly operations: number;
+  /** Whether one response near the end is incorrect. */
+  readonly isFaulty: boolean;
+  /** The percentage of requests that time out. */
+  readonly timeouts?: number;
+  readonly seed?: string;
+}
+
+/** Writes one history. The same variant always produces the same file. */
 export function writeModelHistory(
   path: string,
   object: BenchObject,
-  operations: number,
-  isFaulty: boolean,
-  seed = 'bench/models',
+  { operations, isFaulty, timeouts = 0, seed = 'bench/models' }: Variant,
 ): void {
   const r = random(seed);
   const requests = object.create(r);
   const out = new LineWriter(path);
   const pending = new Map<number, Pending>();
+  const processes = Array.from({ length: CLIENTS }, (_, client) => client);
   let left = operations;
   let index = 0;
   let isFaultDue = isFaulty;
@@ -30,7 +38,7 @@ export function writeModelHistory(
   const faultFrom = Math.max(operations / 10, 1200);
   const emit = (client: number, type: string, f: string, value: string): void =>
     out.line(
-      `{:process ${client}, :type :${type}, :f :${f}, :value ${value}, :time ${1000 * index}, :index ${index++}}`,
+      `{:process ${processes[client]}, :type :${type}, :f :${f}, :value ${value}, :time ${1000 * index}, :index ${index++}}`,
     );
   while (left > 0 || pending.size > 0) {
     const client = r.below(CLIENTS);
@@ -43,6 +51,10 @@ export function writeModelHistory(
     } else if (open?.completion !== undefined) {
       emit(client, open.completion.type, open.request.f, open.completion.value);
       pending.delete(client);
+      if (open.completion.type === 'info') (processes[client] as number) += CLIENTS;
+    } else if (open !== undefined && timeouts > 0 && left > 3 && r.chance(timeouts, 100)) {
+      if (open.request.survivesTimeout ?? r.chance(1, 2)) open.request.apply(false);
+      open.completion = { type: 'info', value: open.request.value };
     } else if (open !== undefined) {
       const faults = isFaultDue && left < faultFrom && open.request.canBeFaulty === true;
       isFaultDue &&= !faults;

@@ -1,4 +1,5 @@
 /** The objects behind the benchmark histories: one or more for each built-in model and property, in Jepsen's notation. */
+import { fileURLToPath } from 'node:url';
 import type { Random } from '../src/base/random.ts';
 
 /** A request, and the function that applies it. `isFaulty` asks for an incorrect response if the request allows one. */
@@ -9,6 +10,8 @@ export interface Request {
   apply(isFaulty: boolean): string | undefined;
   /** Set if a faulty response violates the model or property. */
   readonly canBeFaulty?: boolean;
+  /** Whether the request takes effect if it times out. By default, half of them do. */
+  readonly survivesTimeout?: boolean;
 }
 
 /** Returns the next request of a client. `left` is the number of requests that remain after it. */
@@ -73,12 +76,17 @@ function changingSet(r: Random): Requests {
   };
 }
 
-function counter(r: Random): Requests {
-  let sum = 0;
-  return (_, left) =>
-    left < 3 || r.below(2) === 0
-      ? query('read', (isFaulty) => String(isFaulty ? 0 : sum))
-      : update('add', 1, () => sum++);
+/** Creates a counter whose increments lie between `min` and `max`. A faulty read returns the initial value. */
+function counter(min: number, max: number) {
+  return (r: Random): Requests => {
+    let sum = 0;
+    return (_, left) => {
+      if (left < 3 || r.below(2) === 0)
+        return query('read', (isFaulty) => String(isFaulty ? 0 : sum));
+      const increment = min === max ? min : min + r.below(max - min + 1);
+      return update('add', increment, () => (sum += increment));
+    };
+  };
 }
 
 function convergentCounter(): Requests {
@@ -135,15 +143,56 @@ function register(r: Random): Requests {
   };
 }
 
-function mutex(): Requests {
-  let holder = -1;
-  return (client) =>
-    holder === client
-      ? update('release', 'nil', () => (holder = -1))
-      : query('acquire', (isFaulty) => {
-          if (holder < 0) holder = client;
-          return holder === client || isFaulty ? 'nil' : undefined;
-        });
+/** Creates a register with five values, as in Jepsen's tests. A faulty read returns a sixth. */
+function casRegister(r: Random): Requests {
+  let current = 'nil';
+  return () => {
+    const kind = r.below(3);
+    if (kind === 0) return query('read', (isFaulty) => (isFaulty ? '9' : current));
+    const from = String(r.below(5));
+    const to = String(r.below(5));
+    if (kind === 1) return update('write', to, () => (current = to));
+    return update('cas', `[${from} ${to}]`, () => current === from && (current = to));
+  };
+}
+
+/** Creates a register whose reads return its version. A faulty read returns the first version. */
+function versionedRegister(r: Random): Requests {
+  let current = 'nil';
+  let version = 0;
+  let next = 0;
+  return () => {
+    if (r.below(2) === 0)
+      return query('read', (isFaulty) => `${current}, :result ${isFaulty ? 1 : version}`);
+    const expected = version;
+    const value = String(++next);
+    return update('cas-version', `[${expected} ${value}]`, () => {
+      if (version !== expected) return false;
+      current = value;
+      return version++;
+    });
+  };
+}
+
+/** `name` returns the value of a client's requests. */
+function mutex(name: (client: number) => string) {
+  return (): Requests => {
+    let holder = -1;
+    return (client) => {
+      // A lock must not outlive its process, and a spare release would excuse a second holder.
+      if (holder === client)
+        return { ...update('release', name(client), () => (holder = -1)), survivesTimeout: true };
+      const acquire = (isFaulty: boolean): string | undefined => {
+        if (holder < 0) holder = client;
+        return holder === client || isFaulty ? name(client) : undefined;
+      };
+      return {
+        ...query('acquire', acquire, name(client)),
+        canBeFaulty: holder >= 0,
+        survivesTimeout: false,
+      };
+    };
+  };
 }
 
 /** Each transaction reads or writes both of two registers. */
@@ -296,11 +345,19 @@ const property = (name: string, create: BenchObject['create']): [string, BenchOb
   name,
   { flags: ['--checker', name], create },
 ];
+const CUSTOM_MODEL = fileURLToPath(new URL('./register-model.ts', import.meta.url));
 const fifo = collection('enqueue', 'dequeue', () => 0);
 
 export const OBJECTS: ReadonlyMap<string, BenchObject> = new Map([
   model('register', register),
-  model('counter', counter),
+  model('cas-register', casRegister),
+  ['model file, five values', { flags: ['--model', CUSTOM_MODEL], create: casRegister }],
+  ['model file, unique values', { flags: ['--model', CUSTOM_MODEL], create: register }],
+  model('versioned-register', versionedRegister),
+  model('revision-register', versionedRegister),
+  model('counter', counter(1, 1)),
+  ['model counter, 1 to 5', { flags: ['--model', 'counter'], create: counter(1, 5) }],
+  ['model counter, -2 to 5', { flags: ['--model', 'counter'], create: counter(-2, 5) }],
   model('append-list', independent(32, appends('read', list))),
   model(
     'append-kv',
@@ -310,7 +367,14 @@ export const OBJECTS: ReadonlyMap<string, BenchObject> = new Map([
     ),
   ),
   model('multi-register', multiRegister),
-  model('mutex', mutex),
+  model(
+    'mutex',
+    mutex(() => 'nil'),
+  ),
+  model(
+    'reentrant-mutex',
+    mutex((client) => `"c${client}"`),
+  ),
   model('set', growingSet),
   ['model set, removals', { flags: ['--model', 'set'], create: changingSet }],
   model('queue', fifo),
@@ -324,7 +388,7 @@ export const OBJECTS: ReadonlyMap<string, BenchObject> = new Map([
   ),
   property('set', growingSet),
   property('set-full', growingSet),
-  property('counter', counter),
+  property('counter', counter(1, 1)),
   property('pn-counter', convergentCounter),
   property('total-queue', fifo),
   property('unique-ids', numbers('generate', false)),

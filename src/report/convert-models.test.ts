@@ -18,7 +18,7 @@ type Writer = (path: string, isFaulty: boolean, seed: string) => void;
 
 function benchmark(name: string): Writer {
   return (path, isFaulty, seed) =>
-    writeModelHistory(path, OBJECTS.get(name) as BenchObject, 1500, isFaulty, seed);
+    writeModelHistory(path, OBJECTS.get(name) as BenchObject, { operations: 1500, isFaulty, seed });
 }
 
 /** Writes events as JSON Lines. */
