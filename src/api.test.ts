@@ -109,6 +109,7 @@ test('exports the expected values', () => {
       "dial: function",
       "didYouMean: function",
       "explain: function",
+      "extendTarget: function",
       "fileError: function",
       "fuzz: function",
       "kill: function",

@@ -1,6 +1,7 @@
 /** The public API. Nothing inside the project imports this file. */
 import type { fuzz as runFuzz } from './extensions/fuzz.ts';
 import type { serve as startReplica } from './kv/replicated/serve.ts';
+import type { extendTarget as loadAndExtend } from './runner/setup/extend-target.ts';
 
 export * from './api-check.ts';
 export type { FuzzOptions } from './extensions/fuzz.ts';
@@ -68,6 +69,10 @@ export {
 /** Performs a complete run, as `hermes fuzz` does. The first call loads the runner. */
 export const fuzz: typeof runFuzz = async (...args) =>
   (await import('./extensions/fuzz.ts')).fuzz(...args);
+
+/** Returns a built-in target with the members that `extend` adds or replaces, in every mode. The first call loads it. */
+export const extendTarget: typeof loadAndExtend = async (name, extend) =>
+  (await import('./runner/setup/extend-target.ts')).extendTarget(name, extend);
 
 /** Starts one replica of a state machine. The first call loads the protocols. */
 export const serve: typeof startReplica = async (options) =>

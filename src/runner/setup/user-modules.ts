@@ -39,8 +39,7 @@ export const WORKLOADS: readonly string[] = [
   'predicate',
 ];
 
-/** The built-in targets for third-party systems. */
-export const TARGETS: readonly string[] = [
+const TARGET_NAMES = [
   'etcd',
   'postgres',
   'mariadb',
@@ -50,7 +49,12 @@ export const TARGETS: readonly string[] = [
   'valkey',
   'zookeeper',
   'nats',
-];
+] as const;
+
+export type BuiltInTargetName = (typeof TARGET_NAMES)[number];
+
+/** The built-in targets for third-party systems. */
+export const TARGETS: readonly string[] = TARGET_NAMES;
 
 export type LoadedWorkload = Loaded<Workload> & CheckFiles;
 
