@@ -1,4 +1,7 @@
 import { expect, test } from 'vitest';
+import { checkHistory } from '../checkers/check.ts';
+import { parseTestHistory } from '../checkers/history.case.ts';
+import type { Invalid } from '../checkers/verdict.ts';
 import type { Plan } from '../runner/plan/plan.ts';
 import { findFix } from '../search/findings/resemblance.ts';
 import { SYSTEM_FINDINGS, UNREPRODUCED_BUGS } from '../search/findings/system-findings.ts';
@@ -58,6 +61,22 @@ test('a deletion that a watch misses after a restart needs the later fix', () =>
   const faults = [{ kind: 'kill' }];
   expect(describeRun('etcd 3.5.17', ['lost-event'], { faults })).toMatch(/Test 3\.5\.18 or later/);
   expect(describeRun('etcd 3.5.17', ['lost-event'])).toContain('no finding');
+});
+
+test.each(['2.9.10', '2.15.1'])('NATS %s resembles its rejected write, and no other', (version) => {
+  const faults = [{ kind: 'partition' }];
+  const plan = { system: 'nats', build: { version }, workload: {}, faults } as unknown as Plan;
+  const describeRead = (value: number): string => {
+    const history = parseTestHistory(`
+      0 invoke cas [null,1]
+      0 fail cas [null,1]
+      1 invoke read
+      1 ok read ${value}`);
+    const verdict = checkHistory(history, { checkers: ['linearizable-updates'] }) as Invalid;
+    return describeFailureContext(plan, verdict.anomalies).join('\n');
+  };
+  expect(describeRead(1)).toMatch(/^resembles,nats-rejected-write.*\n.*nats-rejected-write\.md$/);
+  expect(describeRead(2)).toContain('no finding');
 });
 
 test('every bug names its fix, or the latest release without one', () => {

@@ -1,13 +1,18 @@
 /** Says whether a failure is documented behaviour, a known bug or neither, and what to do next. */
 import { isCrash } from '../checkers/signature.ts';
-import type { Anomaly } from '../checkers/verdict.ts';
 import { findCaveat, type NarrowedPlan } from '../runner/plan/caveat.ts';
 import type { Plan } from '../runner/plan/plan.ts';
 import type { KnownAnomaly } from '../search/findings/finding.ts';
-import { findFix, hasFindings, listResemblingFindings } from '../search/findings/resemblance.ts';
+import {
+  findFix,
+  hasFindings,
+  isPhantom,
+  listResemblingFindings,
+  type Symptom,
+} from '../search/findings/resemblance.ts';
 import { labelRows, type Line, withText } from './text.ts';
 
-type AnomalyTypes = readonly Pick<Anomaly, 'type' | 'detail'>[];
+type AnomalyTypes = readonly Symptom[];
 
 /** More findings would push the evidence off the screen. */
 const MAX_FINDINGS = 2;
@@ -36,10 +41,7 @@ export function describeFailureContext(
 /** Returns the caveat and the resembling findings, if there are any. */
 export function describeKnownCauses(plan: NarrowedPlan, anomalies: AnomalyTypes): Line[] {
   const caveat = describeCaveat(plan, anomalies);
-  const findings = listResemblingFindings(plan, anomalies.filter(isExcusable)).slice(
-    0,
-    MAX_FINDINGS,
-  );
+  const findings = listResemblingFindings(plan, anomalies).slice(0, MAX_FINDINGS);
   const rows = findings.flatMap((finding) => [describeFinding(finding), finding.source]);
   return withText([
     ['caveat', caveat],
@@ -56,13 +58,9 @@ function describeCaveat(plan: Plan, anomalies: AnomalyTypes): string | undefined
   return other === undefined ? caveat : `${caveat} No caveat excuses the ${nameAnomaly(other)}.`;
 }
 
-/** Caveats and findings concern the order and the durability of updates, so they explain none of the other anomalies. */
+/** Caveats concern the order and the durability of updates, so they explain none of the other anomalies. */
 function isExcusable(anomaly: AnomalyTypes[number]): boolean {
   return !isCrash(anomaly) && !isPhantom(anomaly) && !USER_LIMITS.includes(anomaly.type);
-}
-
-function isPhantom({ detail }: AnomalyTypes[number]): boolean {
-  return detail?.['conflict'] === 'phantom';
 }
 
 function nameAnomaly(anomaly: AnomalyTypes[number]): string {
@@ -77,9 +75,8 @@ function describeFinding({ name, system, status }: KnownAnomaly): string {
 function suggestNextStep([first]: readonly KnownAnomaly[], { build }: Plan): string | undefined {
   if (first === undefined) return undefined;
   const fix = findFix(first.scope?.fixedIn ?? [], build?.version);
-  return fix === undefined
-    ? `hermes findings ${first.name}`
-    : `Test ${fix} or later, which fixes ${first.name}.`;
+  if (fix !== undefined) return `Test ${fix} or later, which fixes ${first.name}.`;
+  return 'run' in first ? `hermes findings ${first.name}` : undefined;
 }
 
 /** The user's own tests, workloads, checkers and settings may demand more than the system promises, without a caveat. */

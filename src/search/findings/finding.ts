@@ -32,6 +32,8 @@ export interface FindingScope {
   readonly systems: readonly string[];
   /** The types of the anomalies. */
   readonly anomalies: readonly string[];
+  /** A part of the anomaly's explanation, if its type also covers other bugs. */
+  readonly explanation?: string;
   /** The first release with the fix in each branch, in ascending order. Later branches have it too. */
   readonly fixedIn?: readonly string[];
   /** The first affected release, if earlier ones are known to be correct. */

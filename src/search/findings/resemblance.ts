@@ -5,16 +5,32 @@ import type { Plan } from '../../runner/plan/plan.ts';
 import type { FindingScope, KnownAnomaly } from './finding.ts';
 import { SYSTEM_FINDINGS, UNREPRODUCED_BUGS } from './system-findings.ts';
 
+/** An anomaly, or as much of it as is known while the run is in progress. */
+export type Symptom = Pick<Anomaly, 'type'> & Partial<Pick<Anomaly, 'why' | 'detail'>>;
+
 export function listResemblingFindings(
   plan: NarrowedPlan,
-  anomalies: readonly Pick<Anomaly, 'type'>[],
+  anomalies: readonly Symptom[],
 ): KnownAnomaly[] {
   return [...UNREPRODUCED_BUGS, ...SYSTEM_FINDINGS].filter(
     ({ scope }) =>
       scope !== undefined &&
       isInScope(plan, scope) &&
-      anomalies.some(({ type }) => scope.anomalies.includes(type)),
+      anomalies.some((anomaly) => isExplained(anomaly, scope)),
   );
+}
+
+/** Returns whether an operation observed a value that no successful or indeterminate update has written. */
+export function isPhantom({ detail }: Symptom): boolean {
+  return detail?.['conflict'] === 'phantom';
+}
+
+/** A lost or reordered update causes no phantom, although their anomalies have the same type. */
+function isExplained(anomaly: Symptom, { anomalies, explanation }: FindingScope): boolean {
+  if (!anomalies.includes(anomaly.type)) return false;
+  return explanation === undefined
+    ? !isPhantom(anomaly)
+    : anomaly.why?.includes(explanation) === true;
 }
 
 export function hasFindings({ system }: Plan): boolean {

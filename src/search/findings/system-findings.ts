@@ -55,7 +55,7 @@ const EARLY_EPOCH_NEMESIS = fileURLToPath(
 );
 const EARLY_EPOCH_FLAGS = `--workload register --ops-per-key 20 --rate 50 --nemesis ${shellQuote(EARLY_EPOCH_NEMESIS)}`;
 
-/** The fixed bugs for which hermes has no run. */
+/** The bugs for which hermes has no run. */
 export const UNREPRODUCED_BUGS: readonly KnownAnomaly[] = [
   {
     name: 'ZOOKEEPER-4925',
@@ -81,6 +81,19 @@ export const UNREPRODUCED_BUGS: readonly KnownAnomaly[] = [
       faults: ['kill', 'restart', 'power'],
     },
     source: 'https://github.com/etcd-io/etcd/issues/19179',
+  },
+  {
+    name: 'nats-rejected-write',
+    system: 'NATS 2.9.10 and 2.15.1',
+    status: 'bug',
+    scope: {
+      systems: ['nats'],
+      anomalies: ['nonlinearizable-updates', 'nonlinearizable'],
+      explanation: 'failed, so it must not have taken effect',
+      unfixedIn: '2.15.1',
+      faults: OUTAGES,
+    },
+    source: 'docs/reports/nats-rejected-write.md',
   },
 ];
 
