@@ -52,3 +52,11 @@ test.each([
   await expect(cas).rejects.toThrow(isDefinite ? 'conflict' : 'rejected');
   await expect(cas).rejects.toSatisfy((error) => error instanceof Definite === isDefinite);
 });
+
+test.each([
+  [['read', 'write', 'cas'], true],
+  [['send', 'poll'], false],
+  [['enqueue', 'dequeue'], false],
+])('whether a run of %j has peek: %s', (operations, hasPeek) => {
+  expect('peek' in nats.forOperations!(operations)).toBe(hasPeek);
+});

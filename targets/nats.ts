@@ -9,6 +9,7 @@ import {
   UserError,
 } from '../src/cluster/target-api.ts';
 import { GUARANTEES, MODES, natsClient } from './nats/client.ts';
+import { peek, ROUTE_PERMISSIONS } from './nats/peek.ts';
 import { onlyAcknowledgedWrites } from './shared/fault-caveats.ts';
 
 const SYNC_MODE: Mode = {
@@ -20,11 +21,21 @@ const SYNC_MODE: Mode = {
     'like leader, but every write is synced to disk (sync_interval: always; NATS 2.10 or later)',
 };
 
+const BUCKET_OPERATIONS: readonly string[] = ['read', 'write', 'cas'];
+
 export default nats('leader');
 
 function nats(mode: string): Target {
+  const client = natsClient(mode, {});
   return {
-    ...natsClient(mode, {}),
+    ...client,
+    peek,
+    forOperations(operations) {
+      const target = client.forOperations?.call(this, operations) as Target;
+      // `peek` reads only the bucket, so it would never show a final write to the log or the queue.
+      const { peek: _, ...withoutPeek } = target;
+      return operations.every((each) => BUCKET_OPERATIONS.includes(each)) ? target : withoutPeek;
+    },
     needs: [{ program: 'nats-server', package: 'nats-server', version: ['--version'] }],
     modes: [...MODES, SYNC_MODE],
     inMode: nats,
@@ -76,6 +87,7 @@ function program({ name, dataDir, places = [] }: NodeInfo, sync: boolean): Progr
     listen: address(self, 'route'),
     routes: places.map((node) => `nats://${address(node, 'route')}`),
     no_advertise: true,
+    permissions: ROUTE_PERMISSIONS,
   };
   const format = (jetstream: object, server: object = {}): string => {
     const config = {

@@ -57,7 +57,7 @@ export const MODES: readonly Mode[] = [
 ];
 
 /** The largest replication factor that JetStream supports. */
-const MAX_REPLICAS = 5;
+export const MAX_REPLICAS = 5;
 const LEADER_TIMEOUT_MS = 1_500;
 
 /** `replicas` is the replication factor of the streams. The default is one replica per node. */

@@ -140,13 +140,7 @@ async function getMessage(
   { name }: Stream,
   query: object,
 ): Promise<Entry | undefined> {
-  if (direct) {
-    const message = await request(connection, `$JS.API.DIRECT.GET.${name}`, query);
-    const { headers } = message;
-    if (headers?.code === 404) return undefined;
-    if (headers?.has('Nats-Sequence') !== true) throw new Error(headers?.description);
-    return [Number(headers.get('Nats-Sequence')), decodeValue(message.string())];
-  }
+  if (direct) return getDirectly(connection, name, query);
   try {
     type Response = { readonly message: { readonly seq: number; readonly data?: string } };
     const { message } = await requestJson<Response>(
@@ -159,4 +153,17 @@ async function getMessage(
     if (hasCode(error, 'noMessage')) return undefined;
     throw error;
   }
+}
+
+/** Sends a direct get. `path` is the name of the stream, followed by a subject if there is no `query`. */
+export async function getDirectly(
+  connection: NatsConnection,
+  path: string,
+  query?: object,
+): Promise<Entry | undefined> {
+  const message = await request(connection, `$JS.API.DIRECT.GET.${path}`, query);
+  const { headers } = message;
+  if (headers?.code === 404) return undefined;
+  if (headers?.has('Nats-Sequence') !== true) throw new Error(headers?.description);
+  return [Number(headers.get('Nats-Sequence')), decodeValue(message.string())];
 }
