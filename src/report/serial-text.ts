@@ -8,13 +8,14 @@ const MAX_MASKED_PATHS = 30;
 /** A pass lists the masked paths, which may hide a bug. It shows the unmet obligations as its weakness instead. */
 export function comparisonLines(comparison: Comparison | undefined, isPass: boolean): Line[] {
   if (comparison === undefined) return [];
-  const { atomic, masked, unmet, differences } = comparison;
+  const { atomic, masked, unmet, differences, notes = [] } = comparison;
   const gaps = isPass ? [] : unmet.map(({ problem, remedy }) => `${problem} (${remedy})`);
   return withText([
     ['compared', describeCompared(comparison)],
     ['exempt', atomic?.except?.join(', ') || undefined],
     ['masked', differences.length > 0 ? undefined : describeMasked(masked)],
     ...labelRows('not covered', gaps),
+    ...labelRows('note', notes),
   ]);
 }
 

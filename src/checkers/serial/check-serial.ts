@@ -25,6 +25,7 @@ import {
   NOT_ATOMIC,
 } from './serial-events.ts';
 import { countKeys } from './serial-model.ts';
+import { describeExcusedErrors } from './server-errors.ts';
 
 /** The name of the property. */
 export const ATOMICITY = 'atomicity';
@@ -51,6 +52,10 @@ export function checkSerial(history: History): Verdict | undefined {
   const effects = findEffects(comparator.model);
   const lastKey = executions.reduce((max, { key }) => Math.max(max, key), 0);
   const { uncompared, isVacuous } = runSelfCheck(comparator.model, lastKey, measureAges(history));
+  const notes = describeExcusedErrors(
+    strict.map(({ execution }) => execution),
+    comparator.model,
+  );
   const comparison: Comparison = {
     ...given({ atomic }),
     actions,
@@ -59,6 +64,7 @@ export function checkSerial(history: History): Verdict | undefined {
     serialRuns: countKeys(comparator.model.all),
     masked: [...comparator.model.normalizer.masked].toSorted(),
     blind: effects.blind,
+    ...(notes.length > 0 && { notes }),
     unmet: [
       ...describeOutliers(comparator.listOutliers(results), differences, atomic),
       ...listUnmet(subjects, effects, uncompared, end, atomic),

@@ -14,6 +14,8 @@ export interface Comparison {
   readonly masked: readonly string[];
   /** The actions that write without changing the normalized state. */
   readonly blind: readonly string[];
+  /** The server errors of races that are no differences. It is absent if there are none. */
+  readonly notes?: readonly string[];
   /** The obligations that the comparison has not met, each of which makes a pass weak. */
   readonly unmet: readonly { readonly problem: string; readonly remedy: string }[];
 }

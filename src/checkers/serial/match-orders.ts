@@ -11,6 +11,7 @@ import {
   type ScheduledExecution,
 } from './serial-events.ts';
 import type { Problem, SerialModel } from './serial-model.ts';
+import { findServerError } from './server-errors.ts';
 
 /** With `state`, no order leaves this state. With `outcome`, one does, but other calls succeed in it. */
 export type DifferenceKind = 'state' | 'outcome';
@@ -133,7 +134,7 @@ function findMatch(
       ...each,
       state: assumptions.ranges.diff(execution, model.listRuns(each.calls)),
     }));
-  if (accepted.some(({ state }) => state.length === 0)) return acceptState(execution);
+  if (accepted.some(({ state }) => state.length === 0)) return acceptState(execution, model);
   const explanation = explainState(accepted);
   return {
     kind: 'state',
@@ -148,7 +149,13 @@ function listPaths({ state }: Candidate): string[] {
 }
 
 /** Equal errors say nothing about the data behind them. */
-function acceptState({ state }: Execution): Match {
+function acceptState(execution: ScheduledExecution, model: SerialModel): Match {
+  const { state } = execution;
+  const error = findServerError(execution, model);
+  if (error?.isDifference === true) {
+    const sentence = `${error.text}, although no fault was active. Neither serial order has a server error.`;
+    return { kind: 'outcome', paths: [], explanation: [sentence] };
+  }
   return typeof state === 'string' && state.startsWith(OBSERVE_FAILED)
     ? {
         kind: 'inconclusive',

@@ -65,6 +65,8 @@ export interface Execution {
   readonly statement?: string;
   /** Set if the first call of a race had ended before the second one began. */
   readonly isSequential?: true;
+  /** Set if the relay saw a race in which no dependency reported a conflict, and the held call waited for its release. */
+  readonly isConflictFree?: true;
   /** The key of the execution that this one repeats. */
   readonly replayOf?: number;
 }
@@ -81,9 +83,14 @@ export function isInterruption({ kind }: Schedule): boolean {
   return kind === 'kill' || kind === 'reset';
 }
 
+/** Returns whether the second call runs while the first one is held, instead of after its fault. */
+export function isConcurrent(schedule: Schedule): boolean {
+  return !isInterruption(schedule) || schedule.side === 'between';
+}
+
 export function getSubject(schedule: Schedule): Subject {
   const { first, second } = schedule;
-  return isInterruption(schedule) ? [first.action] : [first.action, second.action];
+  return isConcurrent(schedule) ? [first.action, second.action] : [first.action];
 }
 
 /** Returns the name by which reports and `except` refer to a subject. */

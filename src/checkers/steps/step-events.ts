@@ -28,8 +28,9 @@ export type Schedule = Scenario & {
   /**
    * Whether the request or the reply is held. With `transaction`, the connection is reset after the reply, while its transaction
    * is open. With `partial`, it is closed inside the reply. With `idle`, the connections are reset between the calls.
+   * With `between`, the dependency closes the connection after the reply, and the second call runs before either arrives.
    */
-  readonly side: 'request' | 'reply' | 'transaction' | 'partial' | 'idle';
+  readonly side: 'request' | 'reply' | 'transaction' | 'partial' | 'idle' | 'between';
   /** Whether calls on other keys exhaust the connection pool during the fault. */
   readonly exhaustsPool?: true;
 };

@@ -5,6 +5,8 @@ import type { Step } from './relay/link.ts';
 export function describeMoment(side: Schedule['side'], { link, isPushed }: Step): string {
   if (side === 'request') return `before this reaches ${link.route.to}`;
   if (side === 'transaction') return 'after that reply, while its transaction is open';
+  if (side === 'between')
+    return `before that reply arrives, and ${link.route.to} closes the connection`;
   return `before that ${isPushed ? 'message' : 'reply'} arrives`;
 }
 

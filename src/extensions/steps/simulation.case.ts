@@ -54,6 +54,7 @@ export class Simulation implements Clock {
     },
   } satisfies Pick<Services, keyof Services> as unknown as Services;
   readonly #timers: { atMs: number; resolve(): void }[] = [];
+  readonly #closedByServer = new Set<Link>();
   #nowMs = 0;
   #isDisturbed = false;
 
@@ -95,6 +96,7 @@ export class Simulation implements Clock {
       requests: new Direction(),
       replies: new Direction(),
       break: () => this.tracer.onClose(link),
+      closeServer: () => this.#closedByServer.add(link),
       holdForTruncation: () => link.replies.hold(),
       truncate: () => link.break(),
     } as unknown as Link;
@@ -118,11 +120,13 @@ export class Simulation implements Clock {
     await this.#transmit(link, 'requests');
     const reply = apply();
     link.inTransaction = shape === 'BEGIN' || (link.inTransaction && shape !== 'COMMIT');
-    step.replies.push({ text: reply ?? 'nil', isEmpty: reply === undefined });
+    const conflict = reply === 'deadlock' && { isConflict: true as const };
+    step.replies.push({ text: reply ?? 'nil', isEmpty: reply === undefined, ...conflict });
     step.unanswered = 0;
     step.isDurable = request.kind !== 'read' && !link.inTransaction;
     this.tracer.onReply(step, Buffer.from(reply ?? ''));
     await this.#transmit(link, 'replies');
+    if (this.#closedByServer.has(link)) link.break();
     return reply;
   }
 

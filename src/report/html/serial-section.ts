@@ -35,7 +35,7 @@ const STATUSES: Readonly<
 
 export function serialSection({ verdict: { comparison }, history }: ReportInput): Html | undefined {
   if (comparison === undefined) return undefined;
-  const { subjects, differences, masked, unmet } = comparison;
+  const { subjects, differences, masked, unmet, notes = [] } = comparison;
   const groups = [...Map.groupBy(differences, ({ kind }) => kind).values()].flatMap(
     groupByStatement,
   );
@@ -47,6 +47,7 @@ export function serialSection({ verdict: { comparison }, history }: ReportInput)
     <p>hermes compared ${describeCompared(comparison)}.</p>
     ${renderMatrix(comparison)}
     ${unmet.map(({ problem, remedy }) => html`<p class="doubt">Not covered: ${problem} (${remedy}).</p>`)}
+    ${notes.map((note) => html`<p>Note: ${note}.</p>`)}
     <details>
       <summary>${plural(masked.length, 'masked path')}</summary>
       <pre>${masked.join('\n') || 'Every value was compared.'}</pre>

@@ -130,6 +130,20 @@ test.each([
   await closed;
 });
 
+test('delivers the held reply before it passes on the end of the session', async () => {
+  const { link, client, server, inner } = await openLink(() => link.replies.hold());
+  server.socket.once('data', () => server.socket.write('$-1\r\n'));
+  client.socket.write('get k\r\n');
+  await vi.waitFor(() => expect(inner[1].bytesRead).toBe(5), POLL);
+  link.closeServer();
+  await once(server.socket, 'end');
+  expect([client.received, client.socket.readableEnded]).toEqual([[], false]);
+  link.replies.release();
+  await once(client.socket, 'end');
+  expect(client.received.join('')).toBe('$-1\r\n');
+  for (const { socket } of [client, server]) socket.end();
+});
+
 test('holds the request that is reported to the listener, and the end of the stream behind it', async () => {
   const { link, client, server, inner, closed } = await openLink(() => link.requests.hold());
   client.socket.end('incr k\r\n');

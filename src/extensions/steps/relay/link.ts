@@ -84,6 +84,15 @@ export class Link {
     this.#server.destroy();
   }
 
+  /**
+   * Closes the dependency's side, which ends the session with its locks. The service notices that only once the replies have been
+   * released, so it has no request in flight unless it is quick.
+   */
+  closeServer(): void {
+    this.inTransaction = false;
+    this.#server.destroy();
+  }
+
   /** Holds the replies from now on, so that `truncate` can deliver a part of them. */
   holdForTruncation(): void {
     this.replies.hold();

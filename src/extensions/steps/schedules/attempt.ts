@@ -30,7 +30,7 @@ import type { SharedSession } from '../../test-file/shared-session.ts';
 import type { Baselines } from './baselines.ts';
 import { findInterleaving } from './interleaving.ts';
 import { hasFailure, type Performed } from './performed.ts';
-import { type AttributedStep, type Call, createCall, hasResponse } from './call.ts';
+import { type AttributedStep, type Call, createCall, hasConflict, hasResponse } from './call.ts';
 import type { Callers } from './callers.ts';
 
 /** What all attempts of a run share. */
@@ -75,6 +75,7 @@ export class Attempt implements Performed {
   hasResponses = true;
   isReached = false;
   isQueued = false;
+  isConflictFree = false;
   steps: readonly AttributedStep[] = [];
   load: readonly Performed[] = [];
   readonly #loadCalls: readonly LoadCall[];
@@ -163,6 +164,7 @@ export class Attempt implements Performed {
     if (step === undefined) return;
     const length = stallMs > 0 ? ` for ${duration(stallMs)}` : '';
     this.#noteFault(first, step, `is held${length} ${describeMoment(schedule.side, step)}`);
+    if (schedule.side === 'between') step.link.closeServer();
     await this.#until(this.#isCancelled, stallMs);
     const second = this.#begin(schedule.second, 1, holdMs);
     const cannotProceed = (): boolean => isBlocked(second, step, baseline, clock.nowMs());
@@ -170,20 +172,29 @@ export class Attempt implements Performed {
     this.#isReleasedEarly = second.outcome === undefined && !cannotProceed();
     this.isQueued = isQueued(second, step);
     const overlapping = first.outcome === undefined ? [...second.steps] : [];
+    const hasTimedOut = first.outcome?.type === 'info';
     this.#tracker.release();
     this.#resume(first);
     this.#resume(second);
     await this.#finish(first, second);
+    const isRace = schedule.kind === 'race';
+    this.isConflictFree = isRace && !hasTimedOut && !hasConflict(first) && !hasConflict(second);
     // A stall may outlast the lock of a session, and another action may not take that lock.
     const { action } = schedule.first;
-    const isEvidence = stallMs === 0 && schedule.second.action === action;
+    const isEvidence = isRace && schedule.second.action === action;
     const interleaving = findInterleaving(first, step, isEvidence ? overlapping : []);
     this.#context.sharedSession?.takeRace(action, interleaving);
-    this.hasResponses &&= hasResponse(first) && hasResponse(second);
+    // A service may exit or hang when it loses a connection, which the check of its recovery decides about.
+    this.hasResponses &&= schedule.kind === 'reset' || (hasResponse(first) && hasResponse(second));
   }
 
   async #injectFault(schedule: Schedule): Promise<void> {
     const { callers, services } = this.#context;
+    if (schedule.side === 'between') {
+      await this.#interleave(schedule);
+      await services.revive();
+      return callers.close();
+    }
     const disturbed = await (schedule.side === 'idle'
       ? this.#resetIdle(schedule)
       : this.#interrupt(schedule));

@@ -44,7 +44,8 @@ export class CallTracker implements AttemptState {
   }
 
   holdAt(call: Call, { point, side }: Schedule): void {
-    this.#target = { call, point, side: side === 'transaction' ? 'reply' : side };
+    const followsReply = side === 'transaction' || side === 'between';
+    this.#target = { call, point, side: followsReply ? 'reply' : side };
   }
 
   /** Forwards what is being held. No further step is held afterwards. */

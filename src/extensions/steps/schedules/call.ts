@@ -59,3 +59,7 @@ export function hasResponse({ outcome }: Pick<Call, 'outcome'>): boolean {
     !isConnectionError(new Error(outcome.error))
   );
 }
+
+export function hasConflict({ steps }: Call): boolean {
+  return steps.some(({ step }) => step.replies.some(({ isConflict }) => isConflict));
+}

@@ -111,6 +111,7 @@ test('a call is held at both ends of each transaction, and is killed only betwee
     'reset reply COMMIT',
     'reset request COMMIT',
     'reset transaction UPDATE a',
+    'reset between SELECT 1',
     'reset reply SET k',
     'reset request SET k',
     'kill request SET k',

@@ -166,6 +166,7 @@ function listFaults({ before, faulted }: Round, find: FindFootprint): Task[] {
         // Nothing is durable before the first commit, but the application may ignore its failure and report success.
         create('reset'),
         ...listIdleResets(scenario, footprint, commit),
+        ...listLostSessions(scenario, footprint, commit),
         ...(i === 0
           ? []
           : [{ ...create('kill'), crash: commit.commit ?? commit.point }, create('stall')]),
@@ -190,6 +191,19 @@ function listIdleResets(scenario: Scenario, footprint: Footprint, commit: HoldPo
   return [{ ...task, schedule: { ...task.schedule, exhaustsPool: true } }];
 }
 
+/** A driver that reconnects by itself loses the lock or the WATCH that protects the last read before a commit. */
+function listLostSessions(scenario: Scenario, footprint: Footprint, commit: HoldPoint): Task[] {
+  const { steps, all } = footprint;
+  const earlier = steps
+    .slice(0, steps.indexOf(commit))
+    .filter(({ from, to }) => from === commit.from && to === commit.to);
+  const at = earlier.findLast((step) => step.isRead || all.some((each) => each.commit === step));
+  // HTTP has no sessions, and its reply is reported before the body has arrived.
+  if (at?.isRead !== true || at.reply === undefined || at.reply === 'body') return [];
+  const statement = all.find((each) => each.commit === commit)?.statements[0];
+  return [{ ...createFault('reset', scenario, footprint, at, 'between'), statement }];
+}
+
 /** Closes the connection inside the reply to each selected step. */
 function listTruncations(
   { before, faulted }: Round,
@@ -212,7 +226,7 @@ function isWorthTruncating(at: HoldPoint, _: number, steps: readonly HoldPoint[]
   return at.reply === 'pipeline' || at.reply === 'body' || at === firstResult;
 }
 
-/** Kills each service after its last commit, resets the idle connections, and lets the other actions meet each stall. */
+/** Kills each service after its last commit, resets the idle connections, and lets the other actions meet each stall and lost session. */
 function listOtherFaults({ before, faulted }: Round, find: FindFootprint): Task[] {
   const byCall = faulted.map((first) => {
     const footprint = find(first);
@@ -226,6 +240,11 @@ function listOtherFaults({ before, faulted }: Round, find: FindFootprint): Task[
       ...faulted.flatMap((second) =>
         commits.slice(1).map((at) => create('stall', at, undefined, second)),
       ),
+      ...faulted
+        .filter((second) => haveConflict(footprint, find(second)))
+        .flatMap((second) =>
+          commits.flatMap((at) => listLostSessions({ before, first, second }, footprint, at)),
+        ),
     ];
   });
   return interleave(byCall);

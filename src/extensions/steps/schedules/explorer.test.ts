@@ -225,6 +225,28 @@ describe.each([
     expect(found).toEqual(['race']);
   });
 
+  test.each([
+    ['continues on a new connection', true, ['reset']],
+    ['fails', false, []],
+  ])('a call that loses its session during a race and %s', async (_what, continues, expected) => {
+    const sim = new Simulation();
+    const { counts, observe, read } = createStore(sim);
+    const increment = async (key: string) => {
+      const link = sim.createLink('api');
+      const seen = await read(link, key);
+      // Like a WATCH, the condition of the write ends with the session.
+      const isLost = !sim.tracer.links.has(link);
+      if (isLost && !continues) throw new Error('ECONNRESET');
+      const write = () => String((isLost || observe(key) === seen) && !!counts.set(key, seen + 1));
+      const reply = await sim.send(isLost ? sim.createLink('api') : link, `SET ${key}`, write);
+      if (reply !== 'true') throw new Error('taken');
+    };
+    const holds = (state: number, ok: number) => state >= ok;
+    const { found, explorer } = await run(sim, { actions: { increment }, observe, holds });
+    expect(found).toEqual(expected);
+    if (!continues) expect(explorer.tasks.omitted).toEqual([]);
+  });
+
   test('a limit that holds gets its race, and no finding', async () => {
     const sim = new Simulation();
     const { explorer, found } = await run(sim, createStock(sim, 5, true));
@@ -490,6 +512,21 @@ describe('the assertions', () => {
 });
 
 describe('the comparison', () => {
+  test.each([
+    ['a duplicate key', ['race']],
+    ['deadlock', []],
+  ])('of a race whose loser gets HTTP 500 after %s finds %j', async (error, expected) => {
+    const sim = new Simulation();
+    const { counts, observe, read } = createStore(sim);
+    const create = async (key: string) => {
+      const link = sim.createLink('api');
+      if ((await read(link, key)) > 0) return;
+      const insert = () => (observe(key) > 0 ? error : counts.set(key, 1) && 'OK');
+      if ((await sim.send(link, `INSERT ${key}`, insert)) !== 'OK') throw new Error('HTTP 500');
+    };
+    expect((await compare(sim, { actions: { create }, observe })).found).toEqual(expected);
+  });
+
   test('waits only twice for a correct application, although it tries every kind', async () => {
     const sim = new Simulation();
     const { observe, add } = createStore(sim);

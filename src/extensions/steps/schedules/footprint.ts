@@ -8,6 +8,8 @@ export interface HoldPoint
   extends Route, Pick<AttributedStep, 'point' | 'commit' | 'isPolled' | 'timeMs'> {
   /** The call has already returned, or the step is that of a worker that has received its job. */
   readonly isLate: boolean;
+  /** Whether it only reads, with or without a lock. */
+  readonly isRead: boolean;
   /** Whether it gets no reply. */
   readonly isOneWay: boolean;
   /** What its reply consists of. It is undefined if the reply cannot be truncated. */
@@ -53,6 +55,7 @@ export function getFootprint(steps: readonly AttributedStep[]): Footprint {
       isPolled,
       timeMs,
       isLate: isLate || workers.has(link.route.from),
+      isRead: request.kind === 'read',
       isOneWay: step.replies.length === 0 && !isPolled,
       reply: isPolled ? undefined : classifyReply(step),
     };

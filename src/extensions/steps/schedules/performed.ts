@@ -33,6 +33,8 @@ export interface Performed {
   readonly load?: readonly Performed[];
   /** Whether the second call of a race had to wait on the held connection. */
   readonly isQueued?: boolean;
+  /** Whether the relay saw a race in which no dependency reported a conflict, and the held call waited for its release. */
+  readonly isConflictFree?: boolean;
   /** Whether the first call of a race had ended before the second one began. */
   readonly isSequential?: boolean;
 }

@@ -6,6 +6,7 @@ import {
   type CompletedCall,
   type Exemptions,
   getSubject,
+  isConcurrent,
   isExempt,
   isInterruption,
   nameSequence,
@@ -143,7 +144,10 @@ export class SerialOracle implements Oracle {
 
   /** Only states are compared, and a call that has nothing left to commit cannot change them. */
   accepts({ schedule, followsWrites }: Task): boolean {
-    return followsWrites !== true && !isExempt(getSubject(schedule), this.#options.exemptions);
+    const { exemptions } = this.#options;
+    if (followsWrites === true || isExempt(getSubject(schedule), exemptions)) return false;
+    // The loss of a connection during a race is also an interruption of the first call.
+    return !isInterruption(schedule) || !isExempt([schedule.first.action], exemptions);
   }
 
   async awaitTurn(kind: ScheduleKind): Promise<void> {
@@ -155,7 +159,7 @@ export class SerialOracle implements Oracle {
   async perform(task: Task): Promise<Performed | undefined> {
     const { kind, before, first, second } = task.schedule;
     const pair = [first, second];
-    for (const order of isInterruption(task.schedule) ? [] : [pair, pair.toReversed()]) {
+    for (const order of isConcurrent(task.schedule) ? [pair, pair.toReversed()] : []) {
       await this.serialRuns.ensure([...before, ...order]);
       if (kind === 'race') await this.review();
     }
@@ -275,12 +279,13 @@ export class SerialOracle implements Oracle {
     return refused.length > (isAtQuota ? 1 : 0);
   }
 
-  #describe({ key, calls, isSequential }: Performed): Unobserved {
+  #describe({ key, calls, isSequential, isConflictFree }: Performed): Unobserved {
     return {
       key,
       name: this.#options.nameKey(key),
       calls: calls.map((call) => toCompleted(call, call)),
       ...(isSequential === true && { isSequential }),
+      ...(isConflictFree === true && { isConflictFree }),
     };
   }
 

@@ -14,6 +14,8 @@ export interface Request {
 export interface Reply {
   readonly text: string;
   readonly isError?: boolean;
+  /** Whether it reports a serialization failure, a deadlock, or a lock that was not granted in time. */
+  readonly isConflict?: true;
   /** Whether it shows that nothing was returned or changed, as a null or a count of zero rows does. */
   readonly isEmpty?: boolean;
   /** Whether a body follows the part that has been decoded. */

@@ -12,6 +12,8 @@ import {
 import { isSensitiveName, maskMembers } from './masking.ts';
 import { MessageReader } from './message-reader.ts';
 
+/** The codes of `LockTimeout` and `WriteConflict`. */
+const CONFLICT_CODES: readonly number[] = [24, 112];
 const OP_QUERY = 2004;
 const OP_COMPRESSED = 2012;
 const OP_MSG = 2013;
@@ -106,8 +108,10 @@ function labelReply(reply: Document, { kind, isShown, inTransaction }: Command):
   const isDurable =
     (kind === 'write' || kind === 'commit') && !inTransaction && (!isError || n > 0);
   const state = { isError, inTransaction, isDurable };
+  const errorCode = Number(code ?? writeErrors?.[0]?.code);
+  const conflict = CONFLICT_CODES.includes(errorCode) && { isConflict: true as const };
   // The message of an error quotes values, such as a duplicate key.
-  if (isError) return { text: `error ${Number(code ?? writeErrors?.[0]?.code)}`, ...state };
+  if (isError) return { text: `error ${errorCode}`, ...state, ...conflict };
   const documents: unknown = cursor?.firstBatch ?? cursor?.nextBatch ?? value;
   // An upsert that inserts modifies no document.
   const count: unknown = reply['upserted'] === undefined ? nModified : n;

@@ -44,6 +44,8 @@ const PACKET = { ok: 0, null: 251, upload: 251, eof: 254, error: 255 };
 const STATUS = { inTransaction: 1, moreResults: 8, cursor: 64 };
 /** MariaDB reports the progress of a statement in the form of an error. */
 const ERROR = { deadlock: 1213, progress: 0xffff };
+/** The errors for a changed record, a lock wait timeout, a deadlock, a failed certification and `NOWAIT`. */
+const CONFLICT_ERRORS: readonly number[] = [1020, 1205, ERROR.deadlock, 3101, 3572];
 /** The sizes of the integer types in the binary protocol. */
 const INTEGER_BYTES: Readonly<Record<number, number>> = { 1: 1, 2: 2, 3: 4, 8: 8, 9: 4, 13: 2 };
 const TYPE = { float: 4, double: 5 };
@@ -282,8 +284,13 @@ function describeError(packet: Buffer): Reply | undefined {
   const code = packet.readUInt16LE(5);
   if (code === ERROR.progress) return undefined;
   const text = `error: ${packet.toString('utf8', 13, MAX_TEXT_LENGTH).replace(/'.*/s, "'…'")}`;
-  // An error has no status flags, but a deadlock is known to roll back the transaction.
-  return { text, isError: true, ...(code === ERROR.deadlock && { inTransaction: false }) };
+  return {
+    text,
+    isError: true,
+    ...(CONFLICT_ERRORS.includes(code) && { isConflict: true }),
+    // An error has no status flags, but a deadlock is known to roll back the transaction.
+    ...(code === ERROR.deadlock && { inTransaction: false }),
+  };
 }
 
 function measurePacket(start: Buffer): number | undefined {

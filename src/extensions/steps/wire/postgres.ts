@@ -23,6 +23,8 @@ import {
   type Statement,
 } from './sql.ts';
 
+/** The SQLSTATE fields of a serialization failure, a deadlock, an unavailable lock and a statement timeout. */
+const CONFLICT_CODE = /^C(?:40001|40P01|55P03|57014)$/;
 /** The major version of the requests for TLS, for GSSAPI encryption and for a cancellation. */
 const NEGOTIATION = 1234;
 const MAX_STATEMENTS = 10_000;
@@ -133,7 +135,7 @@ export class PostgresDecoder implements Decoder {
     const statement = this.#unanswered[0] ?? this.#bound ?? CONTROL;
     if (type === 'T') rows.columns = readColumns(message);
     if (type === 'D' && rows.count++ === 0) rows.first = readValues(message, 5);
-    if (type === 'E') this.#reply = { text: describeError(message, statement), isError: true };
+    if (type === 'E') this.#reply = labelError(message, statement);
     if (type === 'C') this.#takeCompletion(readString(message, 5)[0], statement);
     if (type !== 'Z') return [];
     const reply = { ...this.#reply, inTransaction: message.toString('latin1', 5, 6) !== 'I' };
@@ -209,8 +211,12 @@ function isSensitive({ isPrivate = false, sensitiveNames = [] }: Statement): boo
 }
 
 /** The detail of an error is left out, and so is a value in its message, because they may quote a secret. */
-function describeError(message: Buffer, statement: Statement): string {
+function labelError(message: Buffer, statement: Statement): Reply {
   const fields = message.toString('utf8', 5, MAX_TEXT_LENGTH).split('\0');
   const text = fields.find((field) => field.startsWith('M'))?.slice(1) ?? '';
-  return `error: ${isSensitive(statement) ? text.replace(/".*/s, '"…"') : text.replace(/: ".*/s, '')}`;
+  return {
+    text: `error: ${isSensitive(statement) ? text.replace(/".*/s, '"…"') : text.replace(/: ".*/s, '')}`,
+    isError: true,
+    ...(fields.some((field) => CONFLICT_CODE.test(field)) && { isConflict: true }),
+  };
 }

@@ -89,6 +89,7 @@ export class RedisDecoder implements Decoder {
         isEmpty: message.values.every(({ type }) => type === '_'),
         inTransaction,
         ...(isAborted && { isDurable: false }),
+        ...(isAborted && name === 'EXEC' && { isConflict: true }),
       };
     });
   }

@@ -81,6 +81,10 @@ function expectEncrypted({ links, steps }: TestRelay): void {
 
 function ignore(): void {}
 
+function countConflicts({ steps }: TestRelay): number {
+  return steps.flatMap(({ replies }) => replies).filter(({ isConflict }) => isConflict).length;
+}
+
 describe.runIf(PROGRAMS.postgres)('PostgreSQL', () => {
   const server = useServer('postgres');
 
@@ -111,6 +115,16 @@ describe.runIf(PROGRAMS.postgres)('PostgreSQL', () => {
     };
     return { relay, client, run };
   }
+
+  test('tells a serialization failure from other errors', async () => {
+    const first = await open();
+    const second = await open();
+    await first.run('CREATE TABLE c AS SELECT 0 AS n', 'SELECT * FROM missing');
+    await first.run('BEGIN ISOLATION LEVEL REPEATABLE READ', 'SELECT n FROM c');
+    await second.run('UPDATE c SET n = 1');
+    await first.run('UPDATE c SET n = 2', 'SELECT n FROM c', 'ROLLBACK');
+    expect(countConflicts(first.relay)).toBe(1);
+  });
 
   test('labels simple and prepared statements', async () => {
     const { client, run } = await open();
@@ -331,6 +345,7 @@ describe.runIf(PROGRAMS.mysql)('MariaDB', () => {
     ]);
     const survivors = [first, second].filter(({ relay }) => relay.links[0]?.inTransaction);
     expect(survivors).toHaveLength(1);
+    expect(countConflicts(first.relay) + countConflicts(second.relay)).toBe(1);
   });
 
   test('takes no packet of an uploaded file for a command', async () => {
