@@ -1,8 +1,7 @@
 /** Assigns and validates the indices and times of a history's events. */
 import { plural } from '../base/format.ts';
 import { describeValue } from './event-values.ts';
-
-type Json = Record<string, unknown>;
+import type { Json } from './formats/record-sink.ts';
 
 export class EventClock {
   /** The number of times that decreased and were raised to the previous time. */

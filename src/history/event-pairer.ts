@@ -14,8 +14,8 @@ import {
   outcomeIn,
   valueReturnedByCas,
 } from './written.ts';
+import type { Json } from './formats/record-sink.ts';
 
-type Json = Record<string, unknown>;
 type Process = HistoryEvent['process'];
 
 /** The open invocation of a process, if it has one, and the line of that invocation. */

@@ -22,7 +22,7 @@ import { EventPairer, noOpenOperationMessage } from './event-pairer.ts';
 import { JSON_TYPES, VALUE_TYPES, describeValue, isJson, isValue } from './event-values.ts';
 import { isSample, nemesisEvent, observerEvent } from './nemesis-records.ts';
 import { parseRecord } from './formats/json-record.ts';
-import type { ChooseTies, FileClock, RecordSink } from './formats/record-sink.ts';
+import type { ChooseTies, FileClock, Json, RecordSink } from './formats/record-sink.ts';
 import { isOperation } from './conventions/vocabulary.ts';
 import { Survey, hasAmbiguousString } from './survey.ts';
 
@@ -49,7 +49,6 @@ export interface ReadHistory {
   readonly notes: readonly string[];
 }
 
-type Json = Record<string, unknown>;
 /** The options of `HistoryParser`, which depend on the input format. */
 export interface ParserOptions {
   /** The file name to use in messages. */

@@ -2,8 +2,7 @@
 import type { NemesisEvent, ObserverEvent } from './event.ts';
 import { isObject } from '../base/json.ts';
 import { externalNemesisValue } from './jepsen-faults.ts';
-
-type Json = Record<string, unknown>;
+import type { Json } from './formats/record-sink.ts';
 
 /**
  * Converts a record to a nemesis event with all standard fields, or returns undefined if it names no action. The caller

@@ -1,8 +1,6 @@
 /** The interface through which `HistoryParser` has the records of a history without a header converted to events. */
 import type { EventClock } from './event-clock.ts';
-import type { RecordSink } from './formats/record-sink.ts';
-
-type Json = Record<string, unknown>;
+import type { Json, RecordSink } from './formats/record-sink.ts';
 
 /** An event record with its location in the input. */
 export interface LocatedRecord {

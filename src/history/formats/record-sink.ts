@@ -1,3 +1,6 @@
+/** An event, or a row, whose fields have not been validated yet. */
+export type Json = Record<string, unknown>;
+
 /** How to order an operation that starts at the time at which another ends. */
 export type Ties = 'overlap' | 'sequential';
 

@@ -21,7 +21,7 @@ export function joinHistories(parts: readonly Part[], chooseTies?: ChooseTies): 
   const rows = parts.flatMap(({ history }) => history.events).map(toRow);
   const operations = pairByTime(rows) ?? rejectJoin("a client's operations overlap");
   const sink = { chooseTies, note: (note: string) => notes.push(note) };
-  const merged = rows.length === 0 ? [] : [...inTimeOrder(operations, sink)];
+  const merged = [...inTimeOrder(operations, sink)];
   const events = merged.map(({ record }, index) => ({ ...record, index }) as HistoryEvent);
   const nemesis = parts.flatMap(({ history }) => history.nemesis).sort((a, b) => a.time - b.time);
   const final = parts.flatMap(({ history }) => history.final ?? []);
@@ -47,7 +47,7 @@ export function overlapInTime(parts: readonly Part[]): boolean {
 
 export function shareClients(parts: readonly ReadHistory[]): boolean {
   const clients = parts.flatMap(({ history }) => [
-    ...new Set(history.events.filter(isInvocation).map(clientOf)),
+    ...new Set(history.events.filter(({ type }) => type === 'invoke').map(clientOf)),
   ]);
   return new Set(clients).size < clients.length;
 }
@@ -101,10 +101,6 @@ function qualifyClients({ name, history }: Part): void {
 
 function toRow(event: HistoryEvent, line: number): Row {
   return { record: { ...event }, at: parseTimestamp(event.time), run: null, text: '', line };
-}
-
-function isInvocation({ type }: HistoryEvent): boolean {
-  return type === 'invoke';
 }
 
 function clientOf({ process, untimedClient }: HistoryEvent): string {

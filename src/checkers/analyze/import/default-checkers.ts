@@ -8,68 +8,54 @@
 import { plural } from '../../../base/format.ts';
 import type { Value } from '../../../base/operation.ts';
 import type { History, HistoryEvent } from '../../../history/event.ts';
+import { asPair } from '../../../history/independent.ts';
 import { itemsOf } from '../../../history/written.ts';
 import {
   firstUnacknowledged,
   isEmptyDequeue,
 } from '../../../history/conventions/empty-dequeues.ts';
 import { surveyEvents } from '../../../history/survey.ts';
-import { isConvergent } from '../logged-options.ts';
+import type { CheckJob } from '../check-types.ts';
+import { isConvergent, isOverridden } from '../logged-options.ts';
+import type { Step } from './recorded-operations.ts';
 
 /** Maelstrom heals all faults and waits this long before its final reads. */
 const RECOVERY_NS = 10e9;
 
-export interface CheckerChoice {
-  readonly history: History;
-  readonly notes: readonly string[];
-}
-
 /** Selects a checker that needs the operations as they were recorded. This choice alone precedes their normalization. */
-export function withRawChecker(history: History, isOverridden = false): CheckerChoice {
-  return withChecker(history, findRawChecker(history.events), isOverridden);
+export function withRawChecker(history: History, job: CheckJob): Step {
+  return withChecker(history, findRawChecker(history.events), job);
 }
 
-/** Selects the checker that the original tool would use for normalized operations, and adapts them to it. */
-export function withDefaultChecker(
-  normalized: History,
-  workload?: string,
-  isOverridden = false,
-): CheckerChoice {
-  const check = findChecker(normalized.events, workload);
-  const { history, notes } = withChecker(normalized, check, isOverridden);
-  if (check !== 'set-full') return { history, notes };
-  const { events } = history;
-  const recovery = (workload === 'g-set' || workload === 'broadcast') && {
-    recoveryNs: RECOVERY_NS,
-  };
-  const header = { ...history.header, ...recovery };
-  let duplicateReads = 0;
-  const plain = events.map((event): HistoryEvent => {
-    if (event.f === 'broadcast') return { ...event, f: 'add' };
-    if (event.f !== 'read' || event.type !== 'ok') return event;
-    // Some languages serialize an empty list as null.
-    const elements = event.value === null ? [] : event.value;
-    const value = Array.isArray(elements) ? deduplicate(elements as readonly Value[]) : elements;
-    if (Array.isArray(elements) && (value as readonly Value[]).length < elements.length)
-      duplicateReads++;
-    return { ...event, value };
-  });
-  const duplicateNote = `${plural(duplicateReads, 'read')} ${duplicateReads === 1 ? 'contains' : 'contain'} a duplicate element, which Maelstrom allows`;
-  return {
-    history: { ...history, header, events: plain },
-    notes: duplicateReads > 0 ? [...notes, duplicateNote] : notes,
-  };
+/** Selects the checker that the original tool would use for normalized operations. */
+export function withDefaultChecker(history: History, job: CheckJob): Step {
+  return withChecker(history, findChecker(history.events, job.jepsenRun?.workload), job);
 }
 
-function withChecker(
-  history: History,
-  check: string | undefined,
-  isOverridden: boolean,
-): CheckerChoice {
-  if (check === undefined) return { history, notes: [] };
+function withChecker(history: History, check: string | undefined, job: CheckJob): Step {
+  if (check === undefined) return { history };
   const note = `checked with ${check}, as in Jepsen or Maelstrom (inferred from the operations; override with --model or --checker)`;
   const header = { ...history.header, checks: [check] };
-  return { history: { ...history, header }, notes: isOverridden ? [] : [note] };
+  return { history: { ...history, header }, note: isOverridden(job) ? undefined : note };
+}
+
+/** Adapts the operations for which `set-full` was selected to Maelstrom's rules. */
+export function withMaelstromSet(history: History, { jepsenRun }: CheckJob): Step | undefined {
+  if (history.header.checks?.includes('set-full') !== true) return undefined;
+  const hasRecovery = jepsenRun?.workload === 'g-set' || jepsenRun?.workload === 'broadcast';
+  const header = hasRecovery ? { ...history.header, recoveryNs: RECOVERY_NS } : history.header;
+  let duplicateReads = 0;
+  const events = history.events.map((event): HistoryEvent => {
+    if (event.f === 'broadcast') return { ...event, f: 'add' };
+    // Some languages serialize an empty list as null.
+    if (event.f !== 'read' || event.type !== 'ok' || !Array.isArray(event.value ?? []))
+      return event;
+    const value = deduplicate(itemsOf(event.value));
+    if (value.length < itemsOf(event.value).length) duplicateReads++;
+    return { ...event, value };
+  });
+  const note = `${plural(duplicateReads, 'read')} ${duplicateReads === 1 ? 'contains' : 'contain'} a duplicate element, which Maelstrom allows`;
+  return { history: { ...history, header, events }, note: duplicateReads > 0 ? note : undefined };
 }
 
 function findRawChecker(events: readonly HistoryEvent[]): string | undefined {
@@ -154,13 +140,8 @@ function isBrokerQueue(events: readonly HistoryEvent[]): boolean {
 
 /** Returns whether the value is a list of accounts with their balances. */
 function isBalances(value: Value): boolean {
-  return (
-    Array.isArray(value) &&
-    value.length > 1 &&
-    (value as readonly Value[]).every(
-      (pair) => Array.isArray(pair) && pair.length === 2 && typeof pair[1] === 'number',
-    )
-  );
+  const accounts = itemsOf(value);
+  return accounts.length > 1 && accounts.every((pair) => typeof asPair(pair)?.[1] === 'number');
 }
 
 function isOnly(fs: ReadonlySet<string>, ...names: readonly string[]): boolean {

@@ -3,13 +3,14 @@ import type { History, HistoryEvent } from '../../../history/event.ts';
 import { cellText } from '../../../history/import/rows/row-record.ts';
 import { surveyEvents } from '../../../history/survey.ts';
 import { itemsOf } from '../../../history/written.ts';
+import type { CheckJob } from '../check-types.ts';
 import type { Reading } from '../reading.ts';
 import { type Operation, listOperations } from './recorded-operations.ts';
 
-/** `isFifo` says whether the check may require the elements to leave in order. */
-export function chooseBatches(history: History, reading: Reading, isFifo: boolean): History {
+export function chooseBatches(history: History, job: CheckJob, reading: Reading): History {
   const { events } = history;
   if (!surveyEvents(events).names.has('dequeue') || !events.some(returnsList)) return history;
+  if (job.customCheckers?.length) return history;
   const operations = listOperations(history);
   const enqueues = new Map(
     operations.filter(({ f }) => f === 'enqueue').map((op) => [cellText(op.invoke.value), op]),
@@ -28,6 +29,9 @@ export function chooseBatches(history: History, reading: Reading, isFifo: boolea
   const answers = batches.length === results.length ? (['batch'] as const) : allowed;
   if (reading.choose({ id: 'dequeue:result', answers, allowed }) === 'element') return history;
   reading.facts.add('a dequeue returns a batch');
+  const checkers = job.request.checkers ?? history.header.checks ?? ['linearizable'];
+  const isFifo =
+    job.model === undefined ? checkers.includes('linearizable') : job.model === 'queue';
   if (isFifo && batches.some((batch) => isReordered(batch, enqueues)))
     reading.gaps.push(
       'the elements of a batch are not in the order of their enqueues. Use --model unordered-queue if they need not be.',

@@ -1,4 +1,5 @@
 /** Interprets a history from another tool in one reading, and chooses what it is checked for. */
+import { isNilRead } from '../../../history/conventions/value-forms.ts';
 import type { History, HistoryEvent } from '../../../history/event.ts';
 import type { ReadHistory } from '../../../history/history-parser.ts';
 import { surveyEvents } from '../../../history/survey.ts';
@@ -14,9 +15,8 @@ import {
   isRaw,
   withCausalModel,
 } from '../interpretation.ts';
-import { isOverridden, selectModels, selectWorkload } from '../logged-options.ts';
+import { selectModels, selectWorkload } from '../logged-options.ts';
 import type { Reading } from '../reading.ts';
-import { chooseChecker } from './choose-checker.ts';
 import { withRawChecker } from './default-checkers.ts';
 import { chooseFinalCounts } from './final-counts.ts';
 import { withConditions, withOutcomes } from './interpret-operations.ts';
@@ -52,19 +52,15 @@ export function importForCheck(read: ReadHistory, job: CheckJob, reading: Readin
     !isLiteral && initials === undefined && mayStartAtZero(read, { initial }) && !names.has('add');
   const start = mayBeZero ? chooseZero(history, reading) : { history, initial };
   const notes = [...read.notes, ...operations.notes];
-  return {
-    history: start.history,
-    initial: start.initial,
-    initials,
-    model,
-    request,
-    nilRead,
-    split,
-    notes,
-  };
+  return { ...start, initial: start.initial, initials, model, request, nilRead, split, notes };
 }
 
-function interpretOperations(read: ReadHistory, job: CheckJob, reading: Reading): Operations {
+/** Normalizes the names and the values, and then chooses the checker that they imply. */
+export function interpretOperations(
+  read: ReadHistory,
+  job: CheckJob,
+  reading: Reading,
+): Operations {
   const { model } = job;
   const options = {
     ...getKeyOptions(job, reading),
@@ -73,11 +69,11 @@ function interpretOperations(read: ReadHistory, job: CheckJob, reading: Reading)
     reading,
     initial: job.initials ?? job.request.initial,
   };
-  const raw = withRawChecker(read.history, isOverridden(job));
+  const raw = withRawChecker(read.history, job);
   const keepsValues = isRaw(job, raw.history);
   const isCustom = options.custom !== undefined;
   const normalized = keepsValues
-    ? { ...raw, split: false, nilRead: read.nilRead }
+    ? { history: raw.history, split: false, nilRead: read.nilRead, notes: [raw.note ?? []].flat() }
     : normalizeHistory(
         { ...read, history: withOutcomes(raw.history, job, reading, isCustom) },
         options,
@@ -90,14 +86,14 @@ function interpretOperations(read: ReadHistory, job: CheckJob, reading: Reading)
   const readsWholeObject = isLiteral || job.independent === 'no' || isCheckNamed(job, conditioned);
   const history = readsWholeObject ? conditioned : chooseReadArguments(conditioned, reading);
   const initialized = applyInitialValues(job, history, false);
-  const keepsNames = keepsValues || options.custom === 'model';
-  const unchanged = { history: initialized.history, notes: [] };
-  const renamed = keepsNames ? unchanged : normalizeOperations(initialized.history, model);
-  const chosen = keepsNames ? unchanged : chooseChecker(renamed.history, job, reading);
+  const chosen =
+    keepsValues || options.custom === 'model'
+      ? { history: initialized.history, notes: [] }
+      : normalizeOperations(initialized.history, job, reading);
   // The `--model` flag overrides the checkers that the operations imply.
   const selected: History =
     model === undefined ? chosen.history : { ...chosen.history, header: { hermes: 1 } };
-  const notes = [normalized, initialized, renamed, chosen].flatMap((step) => step.notes);
+  const notes = [...normalized.notes, ...initialized.notes, ...chosen.notes];
   return { ...normalized, ...initialized, history: selected, notes, models, isLiteral };
 }
 
@@ -131,9 +127,7 @@ function selectCheck(
 /** Marks the reads of nil as failed, for the property checkers, which would take them for empty results. */
 function withoutNilReads(history: History): History {
   const events = history.events.map((event): HistoryEvent =>
-    event.type === 'ok' && event.f === 'read' && event.value === null
-      ? { ...event, type: 'fail' }
-      : event,
+    isNilRead(event) ? { ...event, type: 'fail' } : event,
   );
   return { ...history, events };
 }

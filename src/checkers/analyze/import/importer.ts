@@ -4,17 +4,16 @@
  * No code outside `import/` may call any other module in it, and a history with a hermes header is never interpreted.
  */
 import { unifyForms } from '../../../history/conventions/canonical-text.ts';
-import { withEmptyDequeues } from '../../../history/conventions/empty-dequeues.ts';
 import type { History } from '../../../history/event.ts';
 import type { CheckRequest } from '../../check.ts';
 import { isRegisterOperation } from '../as-registers.ts';
 import { withKnownNames } from './known-names.ts';
-import { normalizeOperations } from './normalize-operations.ts';
 import { withoutNilPlaceholders } from './not-found.ts';
 
 export { completeResults } from './complete-results.ts';
 export { importForCheck } from './import-for-check.ts';
 export { type Conversion, importForConversion } from './import-for-conversion.ts';
+export { hasStandardOperations } from './normalize-operations.ts';
 export { fitsLongFork } from './plausible-checks.ts';
 export { findReadsWithArguments } from './read-arguments.ts';
 
@@ -29,11 +28,4 @@ export function importRegisters(source: History, { model }: CheckRequest): Histo
 /** Returns whether a string such as `(nil)` may stand for an absent value. */
 export function hasNilPlaceholders(history: History): boolean {
   return withoutNilPlaceholders(history) !== undefined;
-}
-
-/** Returns whether the operations already have the names and forms that the models use. */
-export function hasStandardOperations(history: History): boolean {
-  return (
-    normalizeOperations(history).history === history && withEmptyDequeues(history) === undefined
-  );
 }

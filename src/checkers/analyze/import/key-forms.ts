@@ -10,6 +10,7 @@ import { asPair, everyInvocation } from '../../../history/independent.ts';
 import { canonicalName } from '../../../history/conventions/vocabulary.ts';
 import { itemsOf } from '../../../history/written.ts';
 import { surveyEvents } from '../../../history/survey.ts';
+import type { Step } from './recorded-operations.ts';
 
 export type Pair = readonly [Value, Value];
 
@@ -17,7 +18,7 @@ export type Pair = readonly [Value, Value];
  * Converts values to `[key value]` if operations use named fields (`{:key "a" :value 1}`), or if writes have a key and
  * a value while reads have only a key. Returns `undefined` if neither applies.
  */
-export function withKeyPairs(history: History): { readonly history: History } | undefined {
+export function withKeyPairs(history: History): Step | undefined {
   const { events } = history;
   if (events.length === 0) return undefined;
   if (everyInvocation(events, (event) => event.key === undefined && namedPair(event) !== undefined))
@@ -120,10 +121,7 @@ export function isNamed(value: Value): value is Pair {
   return pair !== undefined && !Array.isArray(pair[0]);
 }
 
-function withValues(
-  history: History,
-  valueOf: (event: HistoryEvent) => Value,
-): { readonly history: History } {
+function withValues(history: History, valueOf: (event: HistoryEvent) => Value): Step {
   const events = history.events.map((event) => ({ ...event, value: valueOf(event) }));
   return { history: { ...history, events } };
 }

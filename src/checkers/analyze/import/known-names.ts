@@ -14,6 +14,7 @@ import {
 } from '../../../history/conventions/vocabulary.ts';
 import { isValue } from '../../../history/event-values.ts';
 import { surveyEvents } from '../../../history/survey.ts';
+import type { Step } from './recorded-operations.ts';
 
 /** The operations that take no argument. Any value that a client logged with their invocation is discarded. */
 const WITHOUT_ARGUMENT = new Set(['read', 'dequeue']);
@@ -33,7 +34,7 @@ export const RETURNS_PREVIOUS = /^(?:getand|fetch)/;
 export function withKnownNames(
   history: History,
   isKnown: (f: string) => boolean,
-): { readonly history: History; readonly note: string } | undefined {
+): Step | undefined {
   const names = [...surveyEvents(history.events).names];
   const canonical = new Map(names.map((f) => [f, canonicalName(f)]));
   if (![...canonical.values()].every(isKnown)) return undefined;
@@ -52,9 +53,7 @@ export function withKnownNames(
  * Shortens `db/write` to `write` and `final-read` to a `read` that is marked as final. This is separate from `canonicalName`, because a custom
  * checker may depend on the original names. Returns `undefined` if there are no such names.
  */
-export function withShortNames(
-  history: History,
-): { readonly history: History; readonly note: string } | undefined {
+export function withShortNames(history: History): Step | undefined {
   const shortNames = new Map<string, string>();
   for (const f of surveyEvents(history.events).names) {
     const name = f
@@ -86,9 +85,7 @@ function withResultAsValue({ result = null, ...event }: HistoryEvent): HistoryEv
  * If no read has a `value`, takes the results of the reads from another field, such as `result`. Returns `undefined` if
  * some read has a value or no such field exists.
  */
-export function withReadResults(
-  history: History,
-): { readonly history: History; readonly note: string } | undefined {
+export function withReadResults(history: History): Step | undefined {
   const isRead = ({ type, f }: HistoryEvent): boolean =>
     type === 'ok' && (f === 'read' || f === 'get');
   const { names } = surveyEvents(history.events);
@@ -140,10 +137,7 @@ function counterConverter(): (event: HistoryEvent) => Partial<HistoryEvent> {
  * lists are ambiguous, because a client may wrap a scalar in a list. Returns `undefined` if the object is not a set or
  * already uses `add`.
  */
-export function withAdditions(
-  history: History,
-  model?: string,
-): { readonly history: History; readonly note: string } | undefined {
+export function withAdditions(history: History, model?: string): Step | undefined {
   if (model !== undefined && model !== 'set') return undefined;
   if (!readsReturnLists(history.events) || !history.events.some(({ f }) => f === 'write'))
     return undefined;

@@ -5,6 +5,7 @@ import { surveyEvents } from '../../../history/survey.ts';
 import { rejectMapsOfSets, withKeyPairs } from './key-forms.ts';
 import { withReadResults, withShortNames } from './known-names.ts';
 import { withoutNilPlaceholders } from './not-found.ts';
+import type { Step } from './recorded-operations.ts';
 import { choosePrefixes } from './prefixed-objects.ts';
 import { isTxnKind } from '../../../history/columnar/txns.ts';
 import { unifyForms } from '../../../history/conventions/canonical-text.ts';
@@ -34,12 +35,6 @@ export interface NormalizedHistory {
   readonly notes: readonly string[];
 }
 
-/** The result of one normalization step, with a note that describes it. */
-interface StepResult {
-  readonly history: History;
-  readonly note?: string;
-}
-
 /**
  * Normalizes a history, and may modify its events in place. Throws a `UserError` if `independent` is `yes` and the
  * values contain no keys.
@@ -59,7 +54,7 @@ export function normalizeHistory(
   const { mayBeAmbiguous, hasRareField } = surveyEvents(read.history.events);
   const notes: string[] = [];
   let { history, nilRead } = read;
-  const applyStep = (changed: StepResult | undefined): void => {
+  const applyStep = (changed: Step | undefined): void => {
     history = changed?.history ?? history;
     if (changed?.note !== undefined) notes.push(changed.note);
   };

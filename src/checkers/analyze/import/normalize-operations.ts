@@ -1,31 +1,51 @@
-/** Gives the operations of a history from another tool the names and forms that the models use. */
+/** Gives the operations of a history from another tool their standard names, and only then chooses their checker. */
+import { withEmptyDequeues } from '../../../history/conventions/empty-dequeues.ts';
 import { isOperation } from '../../../history/conventions/vocabulary.ts';
 import type { History } from '../../../history/event.ts';
 import { surveyEvents } from '../../../history/survey.ts';
 import { KNOWN_OPERATIONS, OPERATIONS } from '../../models/models.ts';
+import type { CheckJob } from '../check-types.ts';
+import type { Reading } from '../reading.ts';
+import { withDefaultChecker, withMaelstromSet } from './default-checkers.ts';
+import { chooseBatches } from './dequeued-batches.ts';
 import { withAdditions, withKnownNames } from './known-names.ts';
+import type { Step } from './recorded-operations.ts';
 
 const STRING_OPERATIONS = new Set(OPERATIONS.text);
 
-/** Renames operations to the names that the models and the checkers use, and returns notes about the changes. */
 export function normalizeOperations(
-  history: History,
-  model?: string,
+  recorded: History,
+  job: CheckJob,
+  reading: Reading,
 ): { readonly history: History; readonly notes: readonly string[] } {
-  const renamed = standardizeNames(history, model);
-  const added = withAdditions(renamed?.history ?? history, model);
-  const notes = [renamed, added].flatMap((step) => step?.note ?? []);
-  return { history: (added ?? renamed)?.history ?? history, notes };
+  const notes: string[] = [];
+  let history = recorded;
+  const apply = (step: Step | undefined): void => {
+    history = step?.history ?? history;
+    if (step?.note !== undefined) notes.push(step.note);
+  };
+  apply(standardizeNames(history, job.model));
+  apply(withAdditions(history, job.model));
+  apply(withDefaultChecker(history, job));
+  apply(withMaelstromSet(history, job));
+  history = chooseBatches(history, job, reading);
+  // The choice of the checker depends on how the empty dequeues were recorded, so they are converted last.
+  apply(withEmptyDequeues(history));
+  return { history, notes };
+}
+
+/** Returns whether the operations already have the names and forms that the models use. */
+export function hasStandardOperations(history: History): boolean {
+  return [standardizeNames, withAdditions, withEmptyDequeues].every(
+    (step) => (step(history)?.history ?? history) === history,
+  );
 }
 
 /**
  * Renames operations to the standard names that the models use. Returns undefined if all names are already standard or
  * if some name is unrecognized.
  */
-function standardizeNames(
-  history: History,
-  model = 'append-kv',
-): ReturnType<typeof withKnownNames> {
+function standardizeNames(history: History, model = 'append-kv'): Step | undefined {
   const { names, hasOtherValue } = surveyEvents(history.events);
   const isKnown = (f: string): boolean => KNOWN_OPERATIONS.has(f) || isOperation(f);
   // A history that only puts, gets and appends strings uses the `append-kv` model, which keeps those names.

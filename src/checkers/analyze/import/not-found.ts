@@ -7,6 +7,7 @@ import type { Value } from '../../../base/operation.ts';
 import type { History, HistoryEvent } from '../../../history/event.ts';
 import { canonicalName } from '../../../history/conventions/vocabulary.ts';
 import { surveyEvents } from '../../../history/survey.ts';
+import type { Step } from './recorded-operations.ts';
 
 const NIL_PLACEHOLDER =
   /^[(<#]?(?:nil|null|none|undefined|absent|miss(?:ing)?|empty|n\/a|-|(?:err|key)?[ _-]?not[ _-]?found|(?:err)?no[ _-]?(?:such[ _-]?)?(?:key|value))[)>]?$/i;
@@ -27,9 +28,7 @@ function isNilPlaceholder(value: Value): value is string {
 export function withoutNilPlaceholders(
   history: History,
   initial = '',
-):
-  | { readonly history: History; readonly note: string; readonly nilMeansAbsent: boolean }
-  | undefined {
+): (Step & { readonly nilMeansAbsent: boolean }) | undefined {
   if (!surveyEvents(history.events).hasStringValue) return undefined;
   const candidates = history.events.filter(
     ({ type, value }) => type === 'ok' && isNilPlaceholder(value) && !initial.includes(value),

@@ -17,6 +17,12 @@ export interface Operation {
   readonly end: Event;
 }
 
+/** The result of a step of the import, with a note if the user should know of it. */
+export interface Step {
+  readonly history: History;
+  readonly note?: string | undefined;
+}
+
 export function listOperations(history: History): Operation[] {
   const names = new Map([...surveyEvents(history.events).names].map((f) => [f, canonicalName(f)]));
   const operations: Operation[] = [];

@@ -6,30 +6,23 @@ import type { Value } from '../../../base/operation.ts';
 import type { History, HistoryEvent } from '../../../history/event.ts';
 import { asKey } from '../../../history/independent.ts';
 import { type Pair, fieldsOf, isNamed } from './key-forms.ts';
+import { MICRO_OPERATION_NAMES } from '../../../history/conventions/value-forms.ts';
 import { canonicalName } from '../../../history/conventions/vocabulary.ts';
 import { itemsOf } from '../../../history/written.ts';
 import { surveyEvents } from '../../../history/survey.ts';
+import type { Step } from './recorded-operations.ts';
 
 type Micros = readonly (readonly [name: string, key: Value, value: Value])[];
 
-const MICRO_OPERATION_NAMES: Readonly<Record<string, string>> = {
-  read: 'r',
-  write: 'w',
-  append: 'append',
-};
-const CANONICAL_NAMES = new Set(Object.values(MICRO_OPERATION_NAMES));
+const CANONICAL_NAMES = new Set(MICRO_OPERATION_NAMES.values());
 
 /** Returns the micro-operations with canonical names, or `undefined` if the value is not a list of micro-operations. */
 function microsOf(value: Value | undefined): Micros | undefined {
   const micros = itemsOf(value).map((micro) => {
     const [f, key = null, argument] = itemsOf(micro);
     const name =
-      typeof f !== 'string'
-        ? undefined
-        : f === 'a'
-          ? 'append'
-          : MICRO_OPERATION_NAMES[canonicalName(f)];
-    return typeof name !== 'string' || argument === undefined
+      f === 'a' ? 'append' : MICRO_OPERATION_NAMES.get(typeof f === 'string' && canonicalName(f));
+    return name === undefined || argument === undefined
       ? undefined
       : ([name, key, argument] as const);
   });
@@ -40,7 +33,7 @@ function microsOf(value: Value | undefined): Micros | undefined {
  * Replaces micro-operation names such as `W`, `put` and `get` with `w`, `r` and `append`. Returns `undefined` if no
  * name needs replacing.
  */
-export function withMicroNames(history: History): { readonly history: History } | undefined {
+export function withMicroNames(history: History): Step | undefined {
   const hasNonstandardName = (micro: Value): boolean =>
     Array.isArray(micro) && !CANONICAL_NAMES.has(micro[0] as string);
   const hasNonstandardMicro = ({ f, value }: HistoryEvent): boolean =>
@@ -58,10 +51,7 @@ export function withMicroNames(history: History): { readonly history: History } 
  * independent. If `useKeyField` is true, the outer key moves to the `key` field. Otherwise, `x` under 7 becomes `7/x`.
  * Returns `undefined` if the operations have another form.
  */
-export function withoutOuterKeys(
-  history: History,
-  useKeyField: boolean,
-): { readonly history: History; readonly note: string } | undefined {
+export function withoutOuterKeys(history: History, useKeyField: boolean): Step | undefined {
   const innerMicros = ({ value }: HistoryEvent): Micros | undefined =>
     isNamed(value) ? microsOf(value[1]) : undefined;
   const hasExpectedForm = (event: HistoryEvent): boolean =>
@@ -92,9 +82,7 @@ function isMap(value: Value): boolean {
  * read is invoked with `{:x nil}`. Returns `undefined` if a read does not return a map, or if reads are invoked with
  * nil, in which case the map is the value of a single register.
  */
-export function withMapsAsTransactions(
-  history: History,
-): { readonly history: History; readonly note: string } | undefined {
+export function withMapsAsTransactions(history: History): Step | undefined {
   const hasExpectedForm = ({ type, f, key, value }: HistoryEvent): boolean =>
     type === 'invoke'
       ? key === undefined &&

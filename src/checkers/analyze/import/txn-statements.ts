@@ -7,42 +7,27 @@ import { given } from '../../../base/given.ts';
 import { UserError } from '../../../base/user-error.ts';
 import type { EventType, History, HistoryEvent } from '../../../history/event.ts';
 import type { TxnStep } from '../../../history/import/rows/row-record.ts';
-import { canonicalName } from '../../../history/conventions/vocabulary.ts';
+import { MICRO_OPERATION_NAMES } from '../../../history/conventions/value-forms.ts';
 import { hasUntimedOrder } from '../../../history/conventions/untimed-order.ts';
 import { surveyEvents } from '../../../history/survey.ts';
+import { type Operation as Statement, type Step, listOperations } from './recorded-operations.ts';
 
-const MICRO_OPERATION_NAMES: ReadonlyMap<string, string> = new Map([
-  ['read', 'r'],
-  ['write', 'w'],
-  ['append', 'append'],
-]);
 const BEGIN = /^(?:begin|start)(?:txn?|transaction)?$/;
 const COMMIT = /^commit(?:txn?|transaction)?$/;
 const ABORT = /^(?:abort|rollback)(?:txn?|transaction)?$/;
-
-interface Statement {
-  /** The standard name of the statement's operation, such as `read` or `commit`. */
-  readonly f: string;
-  readonly invocation: HistoryEvent;
-  /** The statement's completion, which is absent if the statement never completed. */
-  completion?: HistoryEvent;
-}
 
 /**
  * Joins the statements of each transaction into one operation. `mayJoin` is false if the user requested a model for
  * individual operations. Returns `undefined` if no transaction has more than one statement. A history without times is
  * joined even then, because only the transaction checker takes the order of each client's operations into account.
  */
-export function withStatementsJoined(
-  history: History,
-  mayJoin: boolean,
-): { readonly history: History; readonly note: string } | undefined {
+export function withStatementsJoined(history: History, mayJoin: boolean): Step | undefined {
   if (
     !surveyEvents(history.events).hasRareField ||
     history.events.every((event) => txnOf(event) === undefined)
   )
     return undefined;
-  const txns = byTransaction(statementsOf(history.events));
+  const txns = byTransaction(statementsOf(history));
   const isUntimed = hasUntimedOrder(history.events);
   if (txns.every((statements) => statements.length === 1) && !isUntimed) return undefined;
   const isJoinable = ({ f }: Statement): boolean =>
@@ -74,10 +59,10 @@ function findInterleavedClients(
   const interleaved = new Set<number | string>();
   const lastStatement = new Map<number | string, number>();
   for (const statements of txns) {
-    const { untimedClient, index } = (statements[0] as Statement).invocation;
+    const { untimedClient, index } = (statements[0] as Statement).invoke;
     if (untimedClient === undefined) continue;
     if (index < (lastStatement.get(untimedClient) ?? -1)) interleaved.add(untimedClient);
-    lastStatement.set(untimedClient, (statements.at(-1) as Statement).invocation.index);
+    lastStatement.set(untimedClient, (statements.at(-1) as Statement).invoke.index);
   }
   return interleaved;
 }
@@ -97,17 +82,9 @@ function endsTransaction(f: string): boolean {
 }
 
 /** Returns the statements in time order. Ties are broken by row order. */
-function statementsOf(events: readonly HistoryEvent[]): Statement[] {
-  const statements: Statement[] = [];
-  const open = new Map<HistoryEvent['process'], Statement>();
-  for (const event of events) {
-    if (event.type === 'invoke') {
-      statements.push({ f: canonicalName(event.f), invocation: event });
-      open.set(event.process, statements.at(-1) as Statement);
-    } else (open.get(event.process) as Statement).completion = event;
-  }
-  return statements.toSorted(
-    ({ invocation: a }, { invocation: b }) =>
+function statementsOf(history: History): Statement[] {
+  return listOperations(history).toSorted(
+    ({ invoke: a }, { invoke: b }) =>
       a.time - b.time || (txnOf(a)?.row ?? 0) - (txnOf(b)?.row ?? 0),
   );
 }
@@ -120,7 +97,7 @@ function byTransaction(all: readonly Statement[]): Statement[][] {
   const txns: Statement[][] = [];
   const openByName = new Map<string | undefined, Statement[]>();
   for (const statement of all) {
-    const name = txnOf(statement.invocation)?.name;
+    const name = txnOf(statement.invoke)?.name;
     const statements = openByName.get(name) ?? [];
     if (statements.push(statement) === 1) txns.push(statements);
     if (name === undefined || endsTransaction(statement.f)) openByName.delete(name);
@@ -129,17 +106,13 @@ function byTransaction(all: readonly Statement[]): Statement[][] {
   return txns;
 }
 
-function typeOf({ completion }: Statement): EventType {
-  return completion?.type ?? 'info';
-}
-
 /** Returns the outcome of a transaction. If the history records commits, a transaction without one is indeterminate. */
 function outcomeOf(statements: readonly Statement[], hasCommits: boolean): EventType {
   const last = statements.at(-1) as Statement;
-  if (endsTransaction(last.f)) return COMMIT.test(last.f) ? typeOf(last) : 'fail';
-  if (statements.every((statement) => typeOf(statement) === 'fail')) return 'fail';
-  const needsNoCommit = txnOf(last.invocation) === undefined || !hasCommits;
-  return needsNoCommit && statements.every((statement) => typeOf(statement) === 'ok')
+  if (endsTransaction(last.f)) return COMMIT.test(last.f) ? last.end.type : 'fail';
+  if (statements.every((statement) => statement.end.type === 'fail')) return 'fail';
+  const needsNoCommit = txnOf(last.invoke) === undefined || !hasCommits;
+  return needsNoCommit && statements.every((statement) => statement.end.type === 'ok')
     ? 'ok'
     : 'info';
 }
@@ -157,15 +130,15 @@ function eventsOf(
   const type = outcomeOf(statements, hasCommits);
   const accesses = statements.filter(({ f }) => MICRO_OPERATION_NAMES.has(f));
   const indeterminate = accesses.find(
-    (statement) => statement.f !== 'read' && typeOf(statement) === 'info',
+    (statement) => statement.f !== 'read' && statement.end.type === 'info',
   );
   if (type === 'ok' && indeterminate !== undefined)
     throw new UserError(
-      `a transaction committed, but it is unknown whether it includes its ${indeterminate.f} of ${JSON.stringify(indeterminate.invocation.value)}.`,
+      `a transaction committed, but it is unknown whether it includes its ${indeterminate.f} of ${JSON.stringify(indeterminate.invoke.value)}.`,
       'Record the outcome of that statement in its row, or mark the commit as indeterminate.',
     );
   const includedAccesses =
-    type === 'ok' ? accesses.filter((statement) => typeOf(statement) === 'ok') : accesses;
+    type === 'ok' ? accesses.filter((statement) => statement.end.type === 'ok') : accesses;
   if (includedAccesses.length === 0) return [];
   const toJoinedEvent = (
     { index, time, process, untimedClient, unknownClient }: HistoryEvent,
@@ -180,9 +153,7 @@ function eventsOf(
     return { steps: statements, event: { ...event, ...client } };
   };
   const events = statements
-    .flatMap(({ invocation, completion }) =>
-      completion === undefined ? [invocation] : [invocation, completion],
-    )
+    .flatMap(({ invoke, end }) => (end.index === invoke.index ? [invoke] : [invoke, end]))
     .toSorted((a, b) => a.index - b.index);
   const invocationEvent = toJoinedEvent(events[0] as HistoryEvent, 'invoke');
   return events.length === 1
@@ -190,12 +161,12 @@ function eventsOf(
     : [invocationEvent, toJoinedEvent(events.at(-1) as HistoryEvent, type)];
 }
 
-function microOf({ f, invocation, completion }: Statement, hasResult: boolean): Value {
-  const readValue = hasResult ? (completion?.value ?? null) : null;
+function microOf({ f, invoke, end }: Statement, hasResult: boolean): Value {
+  const readValue = hasResult ? end.value : null;
   return [
     MICRO_OPERATION_NAMES.get(f) as string,
-    invocation.key ?? 0,
-    f === 'read' ? readValue : invocation.value,
+    invoke.key ?? 0,
+    f === 'read' ? readValue : invoke.value,
   ];
 }
 

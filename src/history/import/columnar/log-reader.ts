@@ -12,8 +12,7 @@ import { LineReader } from '../../columnar/line-reader.ts';
 import { tryParse, rejectingSink } from './rejecting-sink.ts';
 import type { ScannedEvent } from '../../columnar/scanned.ts';
 import { NIL, NONE } from '../../columnar/values.ts';
-
-type Json = Record<string, unknown>;
+import type { Json } from '../../formats/record-sink.ts';
 
 export class LogReader extends LineReader {
   readonly #sink = rejectingSink();

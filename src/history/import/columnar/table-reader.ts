@@ -6,7 +6,7 @@
 import { isRead, canonicalName } from '../../conventions/vocabulary.ts';
 import type { Operation, Row } from '../rows/order-by-time.ts';
 import type { Timestamp } from '../rows/timestamps.ts';
-import type { RecordSink } from '../../formats/record-sink.ts';
+import type { Json, RecordSink } from '../../formats/record-sink.ts';
 import {
   FAILURE,
   type Fields,
@@ -24,8 +24,6 @@ import { OperationRows } from './operation-rows.ts';
 import type { ColumnBuilder } from '../../columnar/column-builder.ts';
 import { tryParse, rejectingSink } from './rejecting-sink.ts';
 import { type ScannedEvent, toRecord } from '../../columnar/scanned.ts';
-
-type Json = Record<string, unknown>;
 
 /**
  * The interface of the general reader's row parsers, which the columnar reader calls for rows that match no template.

@@ -2,7 +2,7 @@
 import { isObject } from '../../../base/json.ts';
 import type { EventClock } from '../../event-clock.ts';
 import { noOpenOperationMessage } from '../../event-pairer.ts';
-import type { RecordSink } from '../../formats/record-sink.ts';
+import type { Json, RecordSink } from '../../formats/record-sink.ts';
 import type { LocatedRecord, RecordImporter } from '../../record-importer.ts';
 import type { TimeoutPolicy } from '../../timed-out.ts';
 import { jsonRecord } from '../readers/json-events.ts';
@@ -10,8 +10,6 @@ import type { Row } from '../rows/order-by-time.ts';
 import { parseTimestamp } from '../rows/timestamps.ts';
 import { EventNormalizer } from './event-normalizer.ts';
 import { type Order, OutOfOrder, reorder } from '../rows/reorder.ts';
-
-type Json = Record<string, unknown>;
 
 /**
  * With `detect`, the importer throws `OutOfOrder` if the lines are not in order. With a function, it sorts the events

@@ -13,8 +13,7 @@ import { CLIENT_FIELD_HINT, asConcurrentEvents, knownOrderNote } from '../rows/u
 import type { LocatedRecord } from '../../record-importer.ts';
 import { type TimeoutPolicy, isTimeoutError, timedOutNote } from '../../timed-out.ts';
 import { contradicts } from '../../written.ts';
-
-type Json = Record<string, unknown>;
+import type { Json } from '../../formats/record-sink.ts';
 
 /** Normalizes the events of other tools one at a time, before the parser validates them. */
 export class EventNormalizer {

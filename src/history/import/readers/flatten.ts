@@ -7,8 +7,7 @@ import { exactNumber } from '../../exact-numbers.ts';
 import { roleOf } from '../../conventions/field-roles.ts';
 import { countKnownFields } from '../rows/fields.ts';
 import { parseEventType } from '../../conventions/vocabulary.ts';
-
-type Json = Record<string, unknown>;
+import type { Json } from '../../formats/record-sink.ts';
 
 /**
  * Matches the name of a nested request object, whose fields are flattened so that `"input":{"op":"write"}` becomes

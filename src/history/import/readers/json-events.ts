@@ -6,8 +6,7 @@ import { isValue } from '../../event-values.ts';
 import { sortPairs } from '../../formats/edn.ts';
 import { isObject } from '../../../base/json.ts';
 import { flattenEvent, unwrapTyped } from './flatten.ts';
-
-type Json = Record<string, unknown>;
+import type { Json } from '../../formats/record-sink.ts';
 
 /** Converts a JSON object to an event record. */
 export function jsonRecord(event: Json): Json {

@@ -12,8 +12,7 @@ import type { NamedFields } from './named-fields.ts';
 import { PlainJson } from '../../formats/plain-json.ts';
 import { dataClassBracket, isPrinted, parsePrinted } from '../rows/printed.ts';
 import { parseEventType } from '../../conventions/vocabulary.ts';
-
-type Json = Record<string, unknown>;
+import type { Json } from '../../formats/record-sink.ts';
 
 const QUOTE = 0x22;
 const APOSTROPHE = 0x27;

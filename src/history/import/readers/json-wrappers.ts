@@ -7,8 +7,7 @@ import { countKnownFields } from '../rows/fields.ts';
 import { LABELS } from './flatten.ts';
 import { isObject } from '../../../base/json.ts';
 import { isOperation } from '../../conventions/vocabulary.ts';
-
-type Json = Record<string, unknown>;
+import type { Json } from '../../formats/record-sink.ts';
 
 /** Matches the names of per-client lists, such as `client-0`, `c0` or `0`. */
 const CLIENT_LIST_NAME = /client|process|worker|thread|session|^[cnptw]?\d+$/i;

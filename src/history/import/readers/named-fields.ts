@@ -12,14 +12,12 @@ import {
   hasNonstandardNames,
   formatColumnMap,
 } from '../rows/fields.ts';
-import type { RecordSink } from '../../formats/record-sink.ts';
+import type { Json, RecordSink } from '../../formats/record-sink.ts';
 import { Rows } from '../rows/rows.ts';
 import { MultipleRunDetector } from '../rows/multiple-runs.ts';
 import { type ParsedCall, fromArguments, withCall } from '../rows/call-syntax.ts';
 import { translateCell } from '../rows/value-map.ts';
 import { parseEventType } from '../../conventions/vocabulary.ts';
-
-type Json = Record<string, unknown>;
 
 export class NamedFields {
   /** The sink that receives the events once their fields have standard names. */

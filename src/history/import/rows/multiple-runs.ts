@@ -4,7 +4,7 @@
  * a single history.
  */
 import type { FieldColumns, Field } from './fields.ts';
-import { type Timestamp, compareTimestamps, parseTimestamp } from './timestamps.ts';
+import { type Timestamp, isBefore, parseTimestamp } from './timestamps.ts';
 
 /** The latest start time for each combination of client, operation and key. */
 type LatestStarts = Map<string, Timestamp>;
@@ -59,19 +59,11 @@ export class MultipleRunDetector {
     const earlierStart = this.#earlierLists.get(operationId);
     // An end time that is earlier than the start time is a placeholder for a missing end, so it does not count as going
     // backward.
-    return (
-      earlierStart !== undefined &&
-      compareTimestamps(begins, ends) <= 0 &&
-      isEarlier(ends, earlierStart)
-    );
+    return !isBefore(ends, begins) && isBefore(ends, earlierStart);
   }
 }
 
 function keepLatest(starts: LatestStarts, operationId: string, at: Timestamp): void {
   const latest = starts.get(operationId);
-  if (latest === undefined || isEarlier(latest, at)) starts.set(operationId, at);
-}
-
-function isEarlier(a: Timestamp, b: Timestamp): boolean {
-  return compareTimestamps(a, b) < 0;
+  if (latest === undefined || isBefore(latest, at)) starts.set(operationId, at);
 }

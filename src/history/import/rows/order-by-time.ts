@@ -8,8 +8,7 @@
  */
 import { plural } from '../../../base/format.ts';
 import { type Timestamp, compareTimestamps } from './timestamps.ts';
-
-type Json = Record<string, unknown>;
+import type { Json } from '../../formats/record-sink.ts';
 
 /** The source text and line number of a record. */
 export interface SourceLocation {

@@ -10,8 +10,7 @@ import {
 import { type ColumnMap, type Field, type FieldColumns, ignoredColumns } from './fields.ts';
 import { type ParsedRow, cellText } from './row-record.ts';
 import { isRead, parseOutcome } from '../../conventions/vocabulary.ts';
-
-type Json = Record<string, unknown>;
+import type { Json } from '../../formats/record-sink.ts';
 
 /** The names under which the check finds a column whose own name does not show its role. */
 const ROLE_NAMES: Readonly<Partial<Record<Field | 'rest', string>>> = {

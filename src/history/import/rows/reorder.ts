@@ -42,7 +42,7 @@ export function* inTimeOrder(
   sink: Partial<Pick<RecordSink, 'note' | 'chooseTies'>>,
 ): Iterable<Row> {
   const operations = unsorted.toSorted((a, b) => a.line - b.line);
-  const origin = (operations[0] as Operation).begins;
+  const origin = operations[0]?.begins as Timestamp;
   const processes = new Map<unknown, number>();
   const times = {
     begins: Float64Array.from(operations, ({ begins }) => elapsedBetween(origin, begins)),

@@ -7,8 +7,7 @@ import { deriveKeysFromUrls } from './url-keys.ts';
 import type { SourceLocation } from './order-by-time.ts';
 import { cellText } from './row-record.ts';
 import { isRead, parseOutcome } from '../../conventions/vocabulary.ts';
-
-type Json = Record<string, unknown>;
+import type { Json } from '../../formats/record-sink.ts';
 
 /** The operations that must have an argument, such as `write` and `enqueue`. */
 const OPERATIONS_WITH_VALUE = new Set(['write', 'w', 'put', 'set', 'append', 'enqueue', 'push']);

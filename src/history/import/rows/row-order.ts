@@ -3,14 +3,12 @@ import { asConcurrentEvents, knownOrderNote } from './untimed.ts';
 import { inTimeOrder } from './reorder.ts';
 import type { TimedRow } from './clock-wraparound.ts';
 import { type Operation, type SourceLocation, type Row, pairByTime } from './order-by-time.ts';
-import { type Timestamp, compareTimestamps, sinceFirst } from './timestamps.ts';
-import type { RecordSink } from '../../formats/record-sink.ts';
+import { type Timestamp, compareTimestamps, isBefore, sinceFirst } from './timestamps.ts';
+import type { Json, RecordSink } from '../../formats/record-sink.ts';
 import { type TxnStep } from './row-record.ts';
 import { isRead } from '../../conventions/vocabulary.ts';
 import { type RunRow, type RunColumn, areIndependentRuns, separateRuns } from './row-runs.ts';
 import type { RowTimes } from './row-times.ts';
-
-type Json = Record<string, unknown>;
 
 export class RowOrder {
   readonly #sink: RecordSink;
@@ -153,8 +151,4 @@ export class RowOrder {
   #reject({ text, line }: SourceLocation, why: string): never {
     return this.#sink.reject(why, text, line);
   }
-}
-
-function isBefore(a: Timestamp | undefined, b: Timestamp | undefined): boolean {
-  return a !== undefined && b !== undefined && compareTimestamps(a, b) < 0;
 }

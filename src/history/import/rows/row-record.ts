@@ -2,8 +2,7 @@
 import { FAILURE, isOutcome } from '../../conventions/field-roles.ts';
 import type { FieldColumns, Field } from './fields.ts';
 import { isRead, parseEventType } from '../../conventions/vocabulary.ts';
-
-type Json = Record<string, unknown>;
+import type { Json } from '../../formats/record-sink.ts';
 
 /** Returns a row's cell for a field, or null if it is empty. */
 export type Cells = (field: Field) => unknown;

@@ -3,8 +3,7 @@ import type { TimedRow } from './clock-wraparound.ts';
 import type { FieldColumns } from './fields.ts';
 import { compareTimestamps } from './timestamps.ts';
 import { type TxnStep, cellText } from './row-record.ts';
-
-type Json = Record<string, unknown>;
+import type { Json } from '../../formats/record-sink.ts';
 
 /** A table row with its events and the ID of its run. The ID is null if the row has none. */
 export interface RunRow extends Partial<TimedRow> {

@@ -14,7 +14,7 @@ import {
 import type { Operation, SourceLocation, Row } from './order-by-time.ts';
 import { type Timestamp, compareTimestamps } from './timestamps.ts';
 import { isClockName, isOutcome, sideOf } from '../../conventions/field-roles.ts';
-import type { RecordSink } from '../../formats/record-sink.ts';
+import type { Json, RecordSink } from '../../formats/record-sink.ts';
 import {
   type Cells,
   ERROR,
@@ -36,8 +36,6 @@ import { type ValueMap, createValueMap, translateRow } from './value-map.ts';
 import { RowTimes, type LocatedRow } from './row-times.ts';
 import { parseCall, withCall } from './call-syntax.ts';
 import { isRead, normalizeOperationName, parseOutcome } from '../../conventions/vocabulary.ts';
-
-type Json = Record<string, unknown>;
 
 /**
  * These patterns match placeholders for a missing end time: the largest 64-bit integer, and a zero time that precedes

@@ -138,6 +138,10 @@ export function compareTimestamps(a: Timestamp, b: Timestamp): number {
   return a.whole < b.whole ? -1 : a.whole > b.whole ? 1 : a.rest - b.rest;
 }
 
+export function isBefore(a: Timestamp | undefined, b: Timestamp | undefined): boolean {
+  return a !== undefined && b !== undefined && compareTimestamps(a, b) < 0;
+}
+
 /** Adds an offset to a timestamp. The offset must be in the same unit as the timestamp. */
 export function addTime({ whole, rest }: Timestamp, offset: number): Timestamp {
   if (typeof whole === 'bigint') return { whole: whole + BigInt(Math.round(offset)), rest };

@@ -5,8 +5,7 @@
  */
 import { given } from '../../../base/given.ts';
 import type { LocatedRecord } from '../../record-importer.ts';
-
-type Json = Record<string, unknown>;
+import type { Json } from '../../formats/record-sink.ts';
 
 /**
  * Yields an invocation for every completion, followed by all completions. The completions of each client must be in

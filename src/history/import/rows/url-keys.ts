@@ -1,7 +1,6 @@
 /** Derives keys from request URLs. For example, `http://n1:80/kv?key=a&quorum=true` becomes `/kv?key=a`. */
 import { isRead as isReadName } from '../../conventions/vocabulary.ts';
-
-type Json = Record<string, unknown>;
+import type { Json } from '../../formats/record-sink.ts';
 
 /** An event with the query parameters of its URL. */
 interface Request {

@@ -4,7 +4,8 @@ import { plural } from '../../../base/format.ts';
 import { UserError } from '../../../base/user-error.ts';
 import type { BlockConsumer } from '../../block-feeder.ts';
 import { parseJson } from '../../exact-numbers.ts';
-import { orderByTime } from '../rows/order-by-time.ts';
+import type { Operation } from '../rows/order-by-time.ts';
+import { inTimeOrder } from '../rows/reorder.ts';
 import { HistoryParser, type ReadHistory } from '../../history-parser.ts';
 import { limitingGaps } from '../../limits.ts';
 import { eachText } from '../../text-blocks.ts';
@@ -31,7 +32,8 @@ export async function readEtcdReport(
     );
   const parser = new HistoryParser({ name: basename(directory) });
   parser.record({ hermes: 1, model: 'cas-register' }, '', 1);
-  for (const event of toEvents(toRegisterOperations(requests))) parser.record(event, '', 1);
+  for (const { record } of inTimeOrder(toRegisterOperations(requests).map(toOperation), {}))
+    parser.record(record, '', 1);
   parser.note(
     `etcd robustness report with ${plural(requests.length, 'request')}: each key is checked as a linearizable register; the check does not cover revision numbers, atomicity across keys, reads at past revisions, failed conditions, whether revoking a lease deletes its keys, compaction or watches`,
   );
@@ -63,27 +65,21 @@ async function readRequests(path: string, name: string, requests: EtcdRequest[])
   await eachText(path, limitingGaps(take, { name, countEvents: () => requests.length }));
 }
 
-/** Yields the invocations and completions in time order. Overlapping operations of a client get separate processes. */
-function* toEvents(operations: readonly RegisterOperation[]): Iterable<Record<string, unknown>> {
-  const { events, lanes } = orderByTime({
-    begins: Float64Array.from(operations, ({ start }) => start),
-    ends: Float64Array.from(operations, ({ end }) => end),
-    process: Int32Array.from(operations, ({ client }) => client),
-  });
-  for (const event of events) {
-    const { client, start, end, result, ...operation } = operations[
-      event >> 1
-    ] as RegisterOperation;
-    const lane = lanes[event >> 1] as number;
-    const process = lane === 0 ? client : `${client}/${lane + 1}`;
-    yield (event & 1) === 0
-      ? {
-          process,
-          type: 'invoke',
-          ...operation,
-          ...(operation.f === 'read' && { value: null }),
-          time: start,
-        }
-      : { process, type: 'ok', ...operation, ...(result !== undefined && { result }), time: end };
-  }
+function toOperation({ client, start, end, result, ...fields }: RegisterOperation): Operation {
+  const value = fields.f === 'read' ? null : fields.value;
+  return {
+    begins: { whole: start, rest: 0 },
+    ends: Number.isNaN(end) ? undefined : { whole: end, rest: 0 },
+    invoke: { process: client, type: 'invoke', ...fields, value, time: start },
+    end: {
+      process: client,
+      type: 'ok',
+      ...fields,
+      ...(result !== undefined && { result }),
+      time: end,
+    },
+    run: null,
+    text: '',
+    line: 1,
+  };
 }

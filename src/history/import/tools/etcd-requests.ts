@@ -3,8 +3,7 @@
  * are the types `EtcdRequest` and `MaybeEtcdResponse` of etcd's package `tests/robustness/model`.
  */
 import { isObject } from '../../../base/json.ts';
-
-type Json = Record<string, unknown>;
+import type { Json } from '../../formats/record-sink.ts';
 
 /** Thrown for a record that is malformed or has a request that is not supported. */
 export class UnsupportedRequest extends Error {}

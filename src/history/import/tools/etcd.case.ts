@@ -1,8 +1,7 @@
 /** Builds the records and directories of etcd robustness reports for tests. */
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-
-type Json = Record<string, unknown>;
+import type { Json } from '../../formats/record-sink.ts';
 
 /** The request and response of one recorded operation. */
 export type Exchange = readonly [input: Json, output: Json];
