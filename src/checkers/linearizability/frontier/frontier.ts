@@ -44,6 +44,8 @@ export class Frontier {
    * need it.
    */
   #returnSearch: ReturnSearch | undefined;
+  /** It grows with the multisets in use, which would otherwise be copied at every return. */
+  #multisetsMax = MULTISETS_MAX;
   readonly #words: number;
   readonly #stride: number;
   /** The set of operations invoked since the last return. */
@@ -221,16 +223,17 @@ export class Frontier {
       );
     }
     const { multisets } = this.#indeterminate;
-    if (multisets !== undefined && multisets.stored > MULTISETS_MAX) {
+    if (multisets !== undefined && multisets.stored > this.#multisetsMax) {
       const newIds = multisets.keep(collectField(allConfigurations, stride, USED));
       remapField(allConfigurations, stride, USED, (old) => newIds.get(old) as number);
+      this.#multisetsMax = Math.max(MULTISETS_MAX, 2 * multisets.stored);
     }
   }
 
   get needsCollection(): boolean {
     return (
       this.#trails?.needsCollection === true ||
-      (this.#indeterminate.multisets?.stored ?? 0) > MULTISETS_MAX
+      (this.#indeterminate.multisets?.stored ?? 0) > this.#multisetsMax
     );
   }
 }
