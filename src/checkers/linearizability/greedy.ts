@@ -10,6 +10,8 @@ import type { Model } from '../checker.ts';
 /** The search gives up once it has used more steps than these allow for the operations that it has reached. */
 const BASE_STEPS = 5000;
 const STEPS_PER_OPERATION = 100;
+/** It also gives up after this many steps without progress, because a late violation would otherwise use them all. */
+const STALLED_STEPS_MAX = 500_000;
 /** Dead ends are forgotten once the search is this many operations past them. */
 const MEMORY_DEPTH = 64;
 /** The number of indeterminate operations that count as recent, and so as likely to take effect now. */
@@ -82,10 +84,14 @@ class GreedySearch<S> {
   run(maxSteps: number): number[] | undefined {
     let choice = 0;
     let reached = 0;
+    let limit = 0;
     while (this.#invokeNext()) {
-      reached = Math.max(reached, this.#invoked);
-      if (this.#steps >= Math.min(maxSteps, BASE_STEPS + STEPS_PER_OPERATION * reached))
-        return undefined;
+      if (this.#invoked > reached) {
+        reached = this.#invoked;
+        const allowed = BASE_STEPS + STEPS_PER_OPERATION * reached;
+        limit = Math.min(maxSteps, allowed, this.#steps + STALLED_STEPS_MAX);
+      }
+      if (this.#steps >= limit) return undefined;
       const isHopeless = choice === FORCED || (choice === 0 && this.#isDeadEnd());
       if (!isHopeless && this.#advance(choice)) choice = 0;
       else if (this.#path.length === 0) return undefined;
