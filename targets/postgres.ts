@@ -133,9 +133,9 @@ export default postgres('serializable');
 
 function postgres(mode: string): Target {
   const connectInMode: Target['connect'] = (node, signal) => connect(node, mode, signal);
-  const settled: NonNullable<Target['settled']> = async (nodes, signal) => {
-    if (readsStandbys(mode)) await awaitReplication(connectInMode, nodes, signal);
-  };
+  // A restart may repair a standby that is stuck, so the next fault waits for the standbys even if no client reads them.
+  const settled: NonNullable<Target['settled']> = (nodes, signal) =>
+    awaitReplication((node) => connect(node, 'standby', signal), nodes, signal);
   return {
     name: 'postgres',
     needs: [

@@ -89,6 +89,8 @@ const RUN = {
   operations:
     'The number of operations or calls by outcome. A failed one had no effect, and an indeterminate one may have had one. The final reads are not counted here.',
   outage: 'The longest time for which the clients of a running node were not served.',
+  'power loss':
+    'The time of the first power loss in a run that did not pass, and how to exempt a system from them.',
   progress: 'How much of the run is complete, and an estimate of the time left.',
   races: 'How often concurrent compare-and-sets expected the same current value.',
   recorder:

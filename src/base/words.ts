@@ -144,7 +144,7 @@ The checker for transactions, named after Jepsen's Elle. It infers dependencies 
 hermes fuzz --workload list-append
 
 episode, episodes
-A few random faults in a row. Each waits until the system is busy, so that it finds requests in flight, and most hit the leader. Episodes follow the handovers, or make up the whole run if it has none.
+A few random faults in a row. Each waits until the system is busy, so that it finds requests in flight, and most hit the leader. Episodes follow the handovers, or make up the whole run if it has none. Some follow a script, such as a catch-up, in which a follower falls megabytes behind and is disturbed when it returns.
 episodes     6 with 12 faults, 8 of them on the leader
 
 epoch

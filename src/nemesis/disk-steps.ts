@@ -11,6 +11,8 @@ export interface StepTrigger {
   readonly sameFile?: true;
   /** If set, the step must occur while the node recovers from the previous fault of the sequence. */
   readonly inRecovery?: true;
+  /** If set, this many different steps pass first. They count from the first one that not every recovery has. */
+  readonly skips?: number;
   /** The time between the step and the crash, in which the disk is stalled and other threads continue. The default is 0. */
   readonly stallMs?: number;
 }
@@ -18,14 +20,19 @@ export interface StepTrigger {
 export interface Trap extends Omit<StepTrigger, 'inRecovery'> {
   /** How long after it was set the trap ignores each of these steps. */
   readonly delaysMs?: Readonly<Record<string, number>>;
+  /** The steps that every recovery has had. */
+  readonly usual?: readonly string[];
 }
 
 export const ANY_SYNC = 'sync';
+/** This matches the creation of any file, and the first write to one. */
+export const NEW_FILE = 'start of a file';
 /** The changes within this time count as one write, because no message can have made a round trip in between. */
 export const SAME_WRITE_MS = 8;
 
 export function matchesStep(wanted: StepTrigger['step'], step: string): boolean {
   if (wanted === ANY_SYNC) return /^(?:first )?sync of /.test(step);
+  if (wanted === NEW_FILE) return /^(?:creation of|first write to) /.test(step);
   return wanted === undefined || wanted === step;
 }
 

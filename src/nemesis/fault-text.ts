@@ -69,18 +69,25 @@ function formatHandovers(
 function formatEpisodes(faults: readonly Fault[], nodes: readonly NodeName[]): string[] {
   if (faults[0] === undefined) return [];
   const width = formatPeriod(0, 0).length;
-  const lines = faults.map((fault, i) => {
-    const { number, leaders } = fault.episode as Episode;
+  const lines = faults.flatMap((fault, i) => {
+    const { number, leaders, action, isScripted } = fault.episode as Episode;
     const label = number === faults[i - 1]?.episode?.number ? '' : `episode ${number}`;
     const together = fault.accompanies ? ', at the same time' : '';
     const aim = leaders === undefined ? '' : ', moved to the leader';
-    return `${label.padStart(width)}  ${formatFault(fault, nodes)}${together || aim}`;
+    const line = `${formatFault(fault, nodes)}${together || aim}${formatScriptedPart(fault)}`;
+    const rows = isScripted && label !== '' ? [`${action}:`, line] : [line];
+    return rows.map((row, j) => `${(j === 0 ? label : '').padStart(width)}  ${row}`);
   });
   const length = faults[0].deadlineNs === undefined ? 'episodes' : 'as many episodes as fit';
   return [
     `${'then'.padStart(width)}  ${length}; each fault waits until the system is busy`,
     ...lines,
   ];
+}
+
+function formatScriptedPart({ encloses, whileLagging }: Fault): string {
+  if (encloses) return ', while the next faults occur';
+  return whileLagging ? ', if the follower still lags' : '';
 }
 
 function formatMove({ handover, afterWrites, afterTakeover }: Fault): string {

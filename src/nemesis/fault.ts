@@ -70,6 +70,12 @@ export interface Fault extends FaultFields {
   readonly settleNs?: number;
   /** If set, the fault lasts until all those without this field have ended, and `forNs` is only an estimate. */
   readonly untilLast?: true;
+  /** If set, the faults of its sequence that are planned during this one occur while it is active, and it waits for them. */
+  readonly encloses?: true;
+  /** If set, the fault is left out once the node that the first fault of its episode has made lag serves again. */
+  readonly whileLagging?: true;
+  /** From when the fault is due until it is healed, up to `bytes` are written in values of at most `valueBytes`. */
+  readonly bulk?: { readonly bytes: number; readonly valueBytes: number };
   /** Restricts a message fault to these types of messages. Only the simulator supports this field. */
   readonly messageTypes?: readonly string[];
 }
@@ -104,6 +110,8 @@ export interface Episode {
   readonly number: number;
   /** What the fault does together with its companions, such as `isolation with a pause`. */
   readonly action: string;
+  /** If set, the faults of the episode depend on each other, and `action` names all of them together. */
+  readonly isScripted?: true;
   /** If one of these nodes is the leader when the fault is due, it replaces the planned node. */
   readonly leaders?: readonly NodeName[];
 }
@@ -154,6 +162,11 @@ export function isStepSchedule(faults: readonly Pick<Fault, 'atStep' | 'episode'
 
 export function hasHandovers(faults: readonly Pick<Fault, 'handover'>[]): boolean {
   return faults.some(({ handover }) => handover !== undefined);
+}
+
+/** Returns whether some faults depend on each other, so that their recorded times do not suffice to repeat them. */
+export function hasScripts(faults: readonly Pick<Fault, 'handover' | 'episode'>[]): boolean {
+  return hasHandovers(faults) || faults.some(({ episode }) => episode?.isScripted);
 }
 
 /** Returns whether the fault crashes all nodes, and restarts them without the knobs of the run. */

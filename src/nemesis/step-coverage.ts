@@ -1,6 +1,6 @@
 /** Tracks the disk steps that nodes have taken and been crashed at, and aims traps at those that were tried least. */
 import type { Random } from '../base/random.ts';
-import { ANY_SYNC, matchesStep, type StepTrigger, type Trap } from './disk-steps.ts';
+import { ANY_SYNC, matchesStep, NEW_FILE, type StepTrigger, type Trap } from './disk-steps.ts';
 
 /** A node is in `recovery` from its restart until shortly after it serves again. */
 export const STEP_PHASES = ['running', 'recovery'] as const;
@@ -56,6 +56,11 @@ export function aimTrap(
   const matching = random
     .shuffle(Object.entries(coverage[phase]))
     .filter(([step]) => matchesStep(trap.step, step));
+  if (trap.step === NEW_FILE) {
+    const others = matching.filter(([step]) => step !== nameNextSegment(coverage));
+    const delays = others.map(([step]) => [step, MAX_STEP_DELAY_MS / 2]);
+    return { ...trap, delaysMs: Object.fromEntries(delays) };
+  }
   if (phase === 'running')
     return { ...trap, delaysMs: Object.fromEntries(staggerSteps(matching, MAX_STEP_DELAY_MS)) };
   const ranked = matching.toSorted(([, a], [, b]) => a.crashed - b.crashed);
@@ -65,6 +70,13 @@ export function aimTrap(
     return [step, random.chance(1, rank + 1) ? 0 : NEVER_MS];
   });
   return { ...trap, delaysMs: Object.fromEntries(delays) };
+}
+
+/** Names the first write to a segment of the log, which is presumably the file that is synced most often. */
+function nameNextSegment({ running }: StepCoverage): string | undefined {
+  const syncs = Object.entries(running).filter(([step]) => step.startsWith('sync of '));
+  const [step] = syncs.toSorted(([, a], [, b]) => b.seen - a.seen)[0] ?? [];
+  return step?.replace('sync of', 'first write to');
 }
 
 /**

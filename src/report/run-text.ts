@@ -1,6 +1,6 @@
 /** The summary of a run: what was tested, the operations, the faults, the report's path and commands to paste. */
 import { relative } from 'node:path';
-import { count, duration, plural } from '../base/format.ts';
+import { count, duration, formatBytes, plural } from '../base/format.ts';
 import { fromKeys } from '../base/from-keys.ts';
 import { findTrace, namesFault } from '../checkers/steps/step-events.ts';
 import { describeCoverage } from '../checkers/steps/trace-text.ts';
@@ -65,6 +65,7 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
   );
   return withText([
     ['caveat', results.valid === false ? undefined : results.caveat],
+    ['power loss', describePowerLoss(results)],
     ...logRows(results),
     ['tested', describeTest(results)],
     ['settings', describeKnobs(results)],
@@ -254,15 +255,31 @@ export function describeHandovers({ handovers, fixedLeader }: Results): string |
   return `${count(handovers)} to a new majority that then served an update and a read`;
 }
 
+/** A plain run assumes that data on disk survives a power loss, which not every system promises. */
+export function describePowerLoss({
+  valid,
+  faults,
+  protocol,
+  system,
+  seen,
+}: Results): string | undefined {
+  const loss = faults.find(({ kind, bitten }) => kind === 'power' && bitten);
+  const isEarlier = (loss?.startMs ?? Infinity) < (seen?.atMs ?? Infinity);
+  if (valid === true || protocol !== '' || !isEarlier) return undefined;
+  return `one occurred at ${duration(loss?.startMs ?? 0)}. If ${system} does not promise to survive it, add unable: { power: 'not promised' } to the target.`;
+}
+
 export function describeEpisodes({ episodes }: Results): string | undefined {
   if (episodes === undefined || episodes.count === 0) return undefined;
-  const { faults, onLeader, whileBusy, removedLeader } = episodes;
+  const { faults, onLeader, whileBusy, removedLeader, catchUps, bulkBytes } = episodes;
   const aim = onLeader === 0 ? '' : `, ${count(onLeader)} of them on the leader`;
   const removal =
     removedLeader === undefined ? '' : `; ${removedLeader ? 'a' : 'no'} leader was removed`;
   const busy = whileBusy === 0 ? 'none of them' : `only ${count(whileBusy)}`;
   const idle = 2 * whileBusy < faults ? `; the system was busy for ${busy}` : '';
-  return `${count(episodes.count)} with ${plural(faults, 'fault')}${aim}${removal}${idle}`;
+  const lags = catchUps === undefined ? '' : `; ${plural(catchUps, 'catch-up')}`;
+  const bulk = bulkBytes === undefined ? '' : `; ${formatBytes(bulkBytes)} of large values`;
+  return `${count(episodes.count)} with ${plural(faults, 'fault')}${aim}${removal}${lags}${bulk}${idle}`;
 }
 
 export function describeFinalTour({ finalTour }: Results): string | undefined {

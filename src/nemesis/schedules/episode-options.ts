@@ -37,10 +37,23 @@ export interface EpisodeOptions {
   readonly isTimed: boolean;
   /** Whether all nodes crash after about a third of the episodes, and restart with the default settings. */
   readonly restarts: boolean;
+  /** If set, some episodes are catch-ups, or crash the leader under large values. */
+  readonly scripts: ScriptOptions | undefined;
+  /** The maintenance operations that disk errors and catch-ups may meet. */
+  readonly maintenance: readonly string[];
   /** The operations that faults may wait for. */
   readonly triggers: readonly OpName[];
   /** The messages that faults may select or wait for. Only the simulator can tell them apart. */
   readonly messageTypes: MessageTypes | undefined;
+}
+
+export interface ScriptOptions {
+  /** The size of the largest value, if large values may be written. */
+  readonly valueBytes: number | undefined;
+  /** Whether the nodes' disks are mounted, so that a crash can wait for a disk step. */
+  readonly seesSteps: boolean;
+  /** Whether only the lagging node may be disturbed, because the system tolerates faults on one node at a time. */
+  readonly sparesOthers: boolean;
 }
 
 /** How many failovers a fault waits for the cluster to recover from the previous one, or for its trigger. */

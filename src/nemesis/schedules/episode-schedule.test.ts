@@ -20,14 +20,19 @@ const PRESETS = ['classic', 'swarm', 'fitted', 'sweep', 'combined'];
 
 const endNs = ({ atNs, forNs }: Fault): number => atNs + forNs;
 
+/** The scripted episodes have their own tests. */
+function listDrawn(plan: Plan): Fault[] {
+  return listActions(plan).filter(({ episode }) => !episode?.isScripted);
+}
+
 function listSequences(plan: Plan): Fault[][] {
-  return [...Map.groupBy(listActions(plan), ({ sequence }) => sequence).values()];
+  return [...Map.groupBy(listDrawn(plan), ({ sequence }) => sequence).values()];
 }
 
 function listOverlaps(plan: Plan): (readonly [Fault, Fault])[] {
   const faults = listActions(plan);
   return faults.flatMap((a, i) =>
-    faults.filter((b, j) => i < j && b.atNs < endNs(a)).map((b) => [a, b] as const),
+    faults.filter((b, j) => i < j && !a.encloses && b.atNs < endNs(a)).map((b) => [a, b] as const),
   );
 }
 
@@ -161,7 +166,7 @@ describe('the times', () => {
 test('an episode has one to three faults, and only the same seed has the same episodes', async () => {
   const plans = await planSeeds(RAFT);
   const sizes = plans.map((plan) =>
-    [...Map.groupBy(listActions(plan), ({ episode }) => episode?.number).values()].map(
+    [...Map.groupBy(listDrawn(plan), ({ episode }) => episode?.number).values()].map(
       ({ length }) => length,
     ),
   );

@@ -13,6 +13,7 @@ import type { FaultChoice } from '../nemesis.ts';
 import { drawFault } from './episode-faults.ts';
 import { type EpisodeOptions, WAIT_FAILOVERS } from './episode-options.ts';
 import { planRecoveries } from './episode-recoveries.ts';
+import { listScripts, type Script } from './episode-scripts.ts';
 import {
   cycleShapes,
   dealShapes,
@@ -41,6 +42,8 @@ interface Action {
   readonly isRequired?: boolean;
   /** Whether the fault is due as soon as the previous one has been healed. */
   readonly isImmediate?: boolean;
+  /** The start of a scripted fault, relative to that of its episode. */
+  readonly offsetNs?: number;
   readonly seeksLeader?: boolean;
 }
 
@@ -79,7 +82,8 @@ export function buildEpisodes(random: Random, plan: EpisodePlan, options: Episod
     (shapes, i) => {
       const own = { ...plan, required, inserted: i === 0 ? plan.inserted : [] };
       const source = random.split(`sequence ${i}`);
-      const episodes = drawEpisodes(source, shapes, own, options);
+      const scripts = listScripts(random.split('scripts'), i === 0 ? choices : [], options);
+      const episodes = drawEpisodes(source, shapes, scripts, own, options);
       const aimed = services && aimAtGroups(source, listDrawn(episodes), services, endpoints);
       const moved = episodes.map((episode) =>
         episode.map((action) => ({ ...action, fault: aimed?.shift() ?? action.fault })),
@@ -112,6 +116,7 @@ export function buildEpisodes(random: Random, plan: EpisodePlan, options: Episod
 function drawEpisodes(
   random: Random,
   shapes: readonly Shape[],
+  scripts: readonly Script[],
   plan: EpisodePlan,
   options: EpisodeOptions,
 ): Action[][] {
@@ -147,7 +152,29 @@ function drawEpisodes(
     const length = settleNs === undefined ? random.between(1, MAX_FAULTS_PER_EPISODE) : 1;
     return Array.from({ length }, (_, i) => drawAction(i === length - 1));
   };
-  return fill(plan, options, drawEpisode, () => required.length > 0);
+  const isIncomplete = (): boolean => required.length > 0;
+  let turn = 0;
+  // Once each required kind has occurred, every other episode is scripted.
+  const alternate = (): Action[] => {
+    if (isIncomplete() || scripts.length === 0 || turn++ % 2 === 1) return drawEpisode();
+    return drawScript(scripts[((turn - 1) / 2) % scripts.length] as Script);
+  };
+  if (plan.isLimited) return fill(plan, options, alternate, isIncomplete);
+  const scripted = [...new Set(scripts)].map(drawScript);
+  const scriptedNs = scripted.flat().reduce((sum, { fault }) => sum + fault.forNs, 0);
+  const rest = { ...plan, lengthNs: plan.lengthNs - scriptedNs };
+  const episodes = fill(rest, options, drawEpisode, isIncomplete);
+  // Handovers have already had partitions and kills. The scripts then come first, while the knobs make snapshots frequent.
+  return plan.fromNs > 0 ? [...scripted, ...episodes] : [...episodes, ...scripted];
+}
+
+function drawScript({ name, draw }: Script): Action[] {
+  return draw().map((each, i) => ({
+    ...each,
+    name,
+    isImmediate: i > 0,
+    offsetNs: each.fault.atNs,
+  }));
 }
 
 /** Draws episodes until they would take the planned time even if no fault had to wait. */
@@ -195,7 +222,11 @@ function addInserted(
   const third = Math.floor(episodes.length / (isLimited ? 6 : 3));
   const crash = { ...nodeSelection(nodes, { defaults: 1 }), kind: 'kill', shape: 'all' } as const;
   const fault = { ...crash, id: 0, atNs: 0, forNs: RESTART_NS };
-  all[Math.max(0, third - 1, isLimited ? afterRequired - 1 : 0)]?.push({ fault, name: RESTART });
+  const unscripted = all.findIndex(([first]) => first?.offsetNs === undefined);
+  all[Math.max(unscripted, third - 1, isLimited ? afterRequired - 1 : 0)]?.push({
+    fault,
+    name: RESTART,
+  });
   return all;
 }
 
@@ -221,14 +252,17 @@ function layOut(
   const waits = !variation.skipsWaits && !keepsTimes;
   const faults: Fault[] = [];
   let atNs = fromNs;
+  let episodeNs = fromNs;
   for (const [i, episode] of episodes.entries())
     for (const action of episode) {
-      const { fault, isRequired, isImmediate } = action;
+      const { fault, isRequired, isImmediate, offsetNs } = action;
       const fit = (ns: number, share: number): number =>
         Math.round(Math.min(ns, isRequired ? share * turnNs : Infinity));
       const gapNs = ((intervalNs ?? meanGapNs) * random.between(50, 150)) / 100;
       if (faults.length === 0) atNs += fit(Math.min(gapNs, (endNs - fromNs) / 4), 2 * WAIT_SHARE);
       else if (!isImmediate) atNs += intervalNs ? Math.round(gapNs) : fit(gapNs, WAIT_SHARE);
+      if (!isImmediate) episodeNs = atNs;
+      else if (offsetNs !== undefined) atNs = episodeNs + offsetNs;
       const delayNs = spareLastCopy(fault, atNs, faults, fromNs, options);
       atNs += delayNs;
       const forNs = Math.min(fit(fault.forNs, FAULT_SHARE), endNs - atNs);
@@ -277,7 +311,7 @@ function spareLastCopy(
 }
 
 function expand(
-  { fault, name, seeksLeader }: Action,
+  { fault, name, seeksLeader, offsetNs }: Action,
   number: number,
   { leaders, fixedLeader }: EpisodeOptions,
 ): Fault[] {
@@ -289,7 +323,12 @@ function expand(
     // File damage is permanent, so it must stay on one minority.
     kind !== 'corrupt' &&
     !(kind === 'member' && fixedLeader);
-  const episode = { number, action: name, ...(seeksLeader && isMovable && { leaders }) };
+  const episode = {
+    number,
+    action: name,
+    ...(offsetNs !== undefined && ({ isScripted: true } as const)),
+    ...(seeksLeader && isMovable && { leaders }),
+  };
   const first = { ...fault, episode };
   if (name !== PAUSED_ISOLATION) return [first];
   return [first, { ...first, ...nodeSelection(nodes), kind: 'pause', accompanies: true }];

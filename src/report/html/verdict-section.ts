@@ -15,6 +15,7 @@ import {
   leadersText,
   logRows,
   describeEpisodes,
+  describePowerLoss,
   describeFinalTour,
   describeHandovers,
   describeKnobs,
@@ -194,6 +195,7 @@ function runFacts(results: Results): Line[] {
   const interruptionNote = interrupted ? '; interrupted by the user' : '';
   return withText([
     ['caveat', results.valid === false ? undefined : results.caveat],
+    ['power loss', describePowerLoss(results)],
     ...logRows(results),
     [
       'clients',

@@ -14,7 +14,7 @@ export function checkDiskSteps(
     reason: 'fault-not-applied',
     problem: 'No node was crashed before a disk step',
     remedy:
-      'check that the nodes write to their data directories or volumes, or try a longer --time-limit',
+      'check that the nodes write to their data directories or volumes and take the step that a fault names, or try a longer waitNs or --time-limit',
     detail: { missing: ['steps'] },
   };
 }

@@ -18,7 +18,7 @@ import { planTimeUnit } from './plan-failover.ts';
 import { planFaults, planOutlast } from './plan-faults.ts';
 import { applyKnobs, formatKnob, isTemporary, planKnobs } from './plan-knobs.ts';
 import { planMinOps, planOps, planTimeLimit } from './plan-limits.ts';
-import { planBackgroundMaintenance } from './plan-nemesis.ts';
+import { planBackgroundMaintenance } from './plan-maintenance.ts';
 import { requirePositive } from './plan-numbers.ts';
 import { planFinalPhases, planInitialCheck } from './plan-phases.ts';
 import { type PlanRequest, withoutSecrets } from './plan-request.ts';

@@ -20,12 +20,16 @@ test.each<[string, PlanRequest, object, string, RegExp]>([
 );
 
 test.each([IN_MEMORY, { dynamicQuorum: true }, { fixedLeader: true }])(
-  'with %j, each episode has one fault, which waits until the system has settled',
+  'with %j, each drawn episode has one fault, and every episode waits until the system has settled',
   async (declarations) => {
     for (const actions of (await planSeeds(ETCD, declarations)).map(listActions)) {
-      expect(actions.length).toBeGreaterThan(2);
-      expect(new Set(actions.map(({ episode }) => episode?.number)).size).toBe(actions.length);
-      expect(actions.filter(({ settleNs }) => settleNs === undefined)).toEqual([]);
+      const episodes = [...Map.groupBy(actions, ({ episode }) => episode?.number).values()];
+      const drawn = episodes.filter(([first]) => !first?.episode?.isScripted);
+      expect(drawn.length).toBeGreaterThan(2);
+      expect(
+        drawn.flatMap((faults) => faults.slice(1)).filter((fault) => !restoresDefaults(fault)),
+      ).toEqual([]);
+      expect(episodes.filter(([first]) => first?.settleNs === undefined)).toEqual([]);
     }
   },
 );

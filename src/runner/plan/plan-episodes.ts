@@ -8,8 +8,10 @@ import { drawsAllKinds, selectVariation } from '../../nemesis/presets.ts';
 import { ASSUMED_FAILOVER_MS } from '../../nemesis/schedules/assumed-failover.ts';
 import type { EpisodeOptions } from '../../nemesis/schedules/episode-options.ts';
 import { RESTART } from '../../nemesis/schedules/episode-schedule.ts';
+import { CATCH_UP } from '../../nemesis/schedules/episode-scripts.ts';
 import { type HandoverOptions, planSettleNs } from '../../nemesis/schedules/handover-schedule.ts';
 import type { Phases } from '../../nemesis/schedules/phases.ts';
+import { partitionBySupport } from '../../nemesis/support.ts';
 import { isReadName } from '../clients/updates.ts';
 import type { FaultSet } from './fault-set.ts';
 import type { NemesisWords } from './nemesis-words.ts';
@@ -23,7 +25,9 @@ import {
   keepsPlannedTimes,
   type PlanContext,
 } from './plan-context.ts';
+import { listAddedFaults, planScriptOptions } from './plan-added-faults.ts';
 import { planFailover, planTimeUnit } from './plan-failover.ts';
+import { listOwnMaintenance } from './plan-maintenance.ts';
 import { explainNoMemberChanges, findReplicas, MIN_OPS_FOR_BOTH } from './plan-handovers.ts';
 import { requirePositive } from './plan-numbers.ts';
 import { planInitialCheck } from './plan-phases.ts';
@@ -61,7 +65,15 @@ export function planEpisodes(
   const omittedActions = listOmittedActions(request, planning, faults, handovers, hasOtherGroups);
   const hasMembers = faults.usable.some(({ kind }) => kind === 'member');
   const addsMembers = handovers && faults.hasDefaults && !hasMembers && !omittedActions['member'];
-  const choices = [...faults.usable, ...(addsMembers ? listMemberChanges(omittedActions) : [])]
+  const added = partitionBySupport(
+    listAddedFaults(request, context, faults, nodes),
+    nodes,
+    capabilities,
+    isThirdParty(subject.target),
+  );
+  for (const { kind, reason } of added.skipped) omittedActions[kind] = reason;
+  const members = addsMembers ? listMemberChanges(omittedActions) : [];
+  const choices = [...faults.usable, ...members, ...added.usable]
     .filter(({ kind, shapesNamed }) => shapesNamed || omittedActions[kind] === undefined)
     .flatMap((choice) =>
       isFragile && !drawsAllKinds(preset) ? restrict(choice, handovers) : choice,
@@ -89,6 +101,10 @@ export function planEpisodes(
     isFragile,
     isTimed,
   });
+  const scripts = drawsAllKinds(preset)
+    ? `not with --nemesis ${preset}`
+    : planScriptOptions(request, context, choices);
+  if (typeof scripts === 'string') omittedActions[CATCH_UP] = scripts;
   const system: EpisodeOptions = {
     variation,
     nodes,
@@ -110,6 +126,8 @@ export function planEpisodes(
     isSerial: intervalS !== undefined || nemesisAfter !== undefined,
     isTimed,
     restarts: omittedActions[RESTART] === undefined && !drawsAllKinds(preset),
+    scripts: typeof scripts === 'string' ? undefined : scripts,
+    maintenance: listOwnMaintenance(request, context),
     triggers: listTriggers(request, context),
     // With --nemesis-after, every fault waits for that operation instead of a message.
     messageTypes:

@@ -134,7 +134,7 @@ describe('the declarations are those of the selected mode', () => {
 
   test.each([
     ['memory', []],
-    [undefined, ['kill:all']],
+    [undefined, ['kill:all', 'power:all']],
   ])('so a default mode with its data in %s gets %j on one node', async (data, shapes) => {
     expect(await listCrashes({ nodes: 1 }, data)).toEqual(shapes);
   });

@@ -83,7 +83,7 @@ test.each<[PlanRequest, Partial<PlanContext>, string, string]>([
   [{ nemesisAfter: 'write' }, {}, 'handovers', 'not with --nemesis-after'],
   [{ ops: 500 }, {}, 'episodes', 'they need --ops 2000'],
   [{ nemesis: ['steps'] }, {}, 'episodes', 'not with --nemesis steps'],
-  [{}, {}, 'disk steps', 'try --nemesis steps'],
+  [{ nemesis: ['partition,kill'] }, {}, 'disk steps', 'try --nemesis steps'],
   [{}, { capabilities: { ...SUPPORTED, power: 'no FUSE' } }, 'disk steps', 'no FUSE'],
 ])('with %j and %j, the plan says why it has no %s', async (flags, more, phase, obstacle) => {
   const { omittedPhases = {}, faults } = await planOne({ ...ETCD, ...flags }, undefined, more);
@@ -111,16 +111,16 @@ test('a run with power losses has all three phases', async () => {
   expect(faults.some(({ atStep, episode }) => atStep && episode)).toBe(true);
 });
 
-test.each(['all', 'swarm'])(
-  '%s draws the same faults with and without disks and clocks',
-  async (word) => {
-    const capabilities = { ...SUPPORTED, disk: 'no', clock: 'no', power: 'no', corrupt: 'no' };
-    const flags = { ...ETCD, nemesis: [word] };
-    expect(await drawFaults(flags, undefined, {}, 5)).toEqual(
-      await drawFaults(flags, undefined, { capabilities }, 5),
-    );
-  },
-);
+test.each([
+  ['all', { clock: 'no', corrupt: 'no' }],
+  ['swarm', { disk: 'no', clock: 'no', power: 'no', corrupt: 'no' }],
+])('%s draws the same faults with and without %j', async (word, unsupported) => {
+  const capabilities = { ...SUPPORTED, ...unsupported };
+  const flags = { ...ETCD, nemesis: [word] };
+  expect(await drawFaults(flags, undefined, {}, 5)).toEqual(
+    await drawFaults(flags, undefined, { capabilities }, 5),
+  );
+});
 
 test('a named kind runs beside all, and power:entries only by its own name', async () => {
   const shapes = listShapes(

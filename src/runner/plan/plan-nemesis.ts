@@ -1,13 +1,12 @@
 /** Plans the phases of a run from its set of faults. */
-import { holdsUserData, isSimulated, ownsNodes } from '../../base/deployment-facts.ts';
 import { given } from '../../base/given.ts';
 import type { NodeName, OpName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import { regionTimeScale } from '../../cluster/regions/regions.ts';
-import { type Fault, findEpisodesNs, hasHandovers } from '../../nemesis/fault.ts';
+import { type Fault, findEpisodesNs, hasStepTriggers } from '../../nemesis/fault.ts';
 import { placeholderNodes } from '../../nemesis/groups.ts';
 import { type FaultChoice, parseNemesis } from '../../nemesis/nemesis.ts';
-import { drawsAllKinds, MAINTENANCE, RANDOM_UPGRADE } from '../../nemesis/presets.ts';
+import { drawsAllKinds, RANDOM_UPGRADE } from '../../nemesis/presets.ts';
 import { DEFAULT_SCHEDULE_NS } from '../../nemesis/schedules/phases.ts';
 import { drawSchedule } from '../../nemesis/schedules/pipeline.ts';
 import type { UpgradeOptions } from '../../nemesis/schedules/upgrade-schedule.ts';
@@ -23,6 +22,7 @@ import {
 import { leaveEpisodeOps, planEpisodes } from './plan-episodes.ts';
 import { planFailover } from './plan-failover.ts';
 import { planHandovers } from './plan-handovers.ts';
+import { planMaintenance } from './plan-maintenance.ts';
 import type { PlanRequest } from './plan-request.ts';
 import { planSteps, selectStepFaults } from './plan-steps.ts';
 import { usesTransactions } from './plan-workload.ts';
@@ -74,7 +74,8 @@ export function planNemesis(request: PlanRequest, planning: FaultPlanning): Draw
   });
   const hasNoTime = handovers && findEpisodesNs(drawn.faults) === undefined;
   const episodes = second.obstacle ?? (hasNoTime && 'they need a longer --time-limit');
-  const obstacles = { handovers: first, episodes, 'disk steps': third };
+  const steps = !hasStepTriggers(drawn.faults) && third;
+  const obstacles = { handovers: first, episodes, 'disk steps': steps };
   const omitted = Object.entries(obstacles).filter(([, each]) => typeof each === 'string');
   const schedule = {
     ...drawn,
@@ -91,7 +92,7 @@ export function planNemesis(request: PlanRequest, planning: FaultPlanning): Draw
   return {
     words: [...(preset ? [preset] : []), ...(hasOnlyOthers ? [] : faults.words), ...others],
     schedule,
-    owed: listOwed(kinds, wanted, drawn.faults),
+    owed: listOwed(kinds, faults.usable, wanted, drawn.faults),
     ...given({ handovers }),
   };
 }
@@ -128,6 +129,7 @@ function planStepPhase(
 /** `words` is undefined for the default faults. Each kind is listed once, with the first origin that applies. */
 function listOwed(
   words: readonly string[] | undefined,
+  usable: readonly FaultChoice[],
   wanted: readonly FaultChoice[],
   faults: readonly Fault[],
 ): OwedFault[] {
@@ -136,8 +138,12 @@ function listOwed(
   const certain = faults.filter(
     ({ accompanies, episode, deadlineNs }) => (!accompanies && !episode) || !deadlineNs,
   );
+  const added = certain.filter(
+    ({ kind, episode }) => episode && !usable.some((each) => each.kind === kind),
+  );
   const all = [
     ...named.map(({ kind }): OwedFault => ({ kind, origin: 'named' })),
+    ...oweKinds(added, 'default'),
     ...oweKinds(certain, words === undefined ? 'default' : 'drawn'),
     ...wanted.map(({ kind }): OwedFault => ({ kind, origin: 'default' })),
   ];
@@ -158,33 +164,6 @@ function planTrigger(
   throw new UserError(
     `--nemesis-after ${after}: the workload ${name} has no such operation.`,
     `Its operations are: ${operations.join(', ')}.`,
-  );
-}
-
-/** Returns the maintenance operations that a run may call. */
-export function listMaintenance(context: PlanContext): string[] {
-  const isAllowed = !holdsUserData(context) && !isSimulated(context);
-  return isAllowed ? Object.keys(context.subject.target.maintenance ?? {}) : [];
-}
-
-/** Returns the maintenance operations that run in the background. One may block the system, which `--max-outage` forbids. */
-export function planBackgroundMaintenance(
-  request: PlanRequest,
-  context: PlanContext,
-  faults: readonly Fault[],
-): string[] {
-  const isUsual = request.nemesis === undefined || hasHandovers(faults);
-  const isAllowed = request.maxOutageS === undefined && ownsNodes(context);
-  return isUsual && isAllowed ? listMaintenance(context) : [];
-}
-
-function planMaintenance({ preset, others }: NemesisWords, context: PlanContext): string[] {
-  const isNamed = others.includes(MAINTENANCE);
-  const names = isNamed || preset === 'steps' ? listMaintenance(context) : [];
-  if (!isNamed || names.length > 0) return names;
-  throw new UserError(
-    `--nemesis ${MAINTENANCE} is not supported here: ${holdsUserData(context) ? 'hermes did not start the nodes' : `${context.system} declares no maintenance operations`}.`,
-    `Remove "${MAINTENANCE}".`,
   );
 }
 

@@ -76,7 +76,7 @@ function isSuitable({ kind, shapes, shapesNamed }: FaultChoice): boolean {
   return KINDS.includes(kind) && (!shapesNamed || shapes.every((shape) => SHAPES.includes(shape)));
 }
 
-function mayMix({ mode, expect }: PlanRequest, context: PlanContext): boolean {
+export function mayMix({ mode, expect }: PlanRequest, context: PlanContext): boolean {
   const caveat = findMode(mode, context)?.faultCaveats?.[KILL_THEN_POWER];
   return caveat === undefined || expect !== undefined;
 }

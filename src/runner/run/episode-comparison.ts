@@ -60,7 +60,7 @@ export class EpisodeComparison {
       if (episode !== undefined && !accompanies) this.#lastFaults.set(episode.number, id);
   }
 
-  /** Called when a fault has been healed on `nodes`. */
+  /** Called when a fault has been healed on `nodes`, or has been left out. */
   onHealed({ id, episode }: Fault, nodes: readonly NodeName[]): void {
     if (episode === undefined || this.#hasDiverged) return;
     const { number } = episode;

@@ -1,6 +1,9 @@
 /** Measures the episodes of a run, and lists what they left out. */
+import { isSimulated } from '../../base/deployment-facts.ts';
 import { joinList } from '../../base/format.ts';
+import { given } from '../../base/given.ts';
 import { findEpisodesNs, hasHandovers, restoresDefaults } from '../../nemesis/fault.ts';
+import { CATCH_UP } from '../../nemesis/schedules/episode-scripts.ts';
 import { FAULT_KINDS } from '../../nemesis/kinds.ts';
 import type { PlanContext } from '../plan/plan-context.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -17,13 +20,20 @@ export interface EpisodeResults {
   readonly whileBusy: number;
   /** Whether a node was removed while it was the leader. It is absent if the run could remove no leader. */
   readonly removedLeader?: boolean;
+  /** The episodes in which a node fell behind, and a second event followed its return. */
+  readonly catchUps?: number;
+  /** The bytes of large values that were acknowledged during the episodes. They are not part of the history. */
+  readonly bulkBytes?: number;
 }
 
 /** For the progress, the waits are assumed to prolong each fault by this factor, and the handovers to take this share of the time. */
 const SLOWDOWN = 2;
 const HANDOVERS_SHARE = 2 / 3;
 
-export function countEpisodes(records: readonly FaultRecord[]): EpisodeResults | undefined {
+export function countEpisodes(
+  records: readonly FaultRecord[],
+  bulkBytes?: number,
+): EpisodeResults | undefined {
   const planned = listActions(records);
   if (planned.length === 0) return undefined;
   const effective = planned.filter(({ bitten }) => bitten);
@@ -35,7 +45,18 @@ export function countEpisodes(records: readonly FaultRecord[]): EpisodeResults |
     onLeader: onLeader.length,
     whileBusy: effective.filter(({ startedBy }) => startedBy === 'busy').length,
     ...(mayRemove && { removedLeader: onLeader.some(({ fault }) => fault.kind === 'member') }),
+    ...given({ catchUps: countCatchUps(planned) || undefined, bulkBytes }),
   };
+}
+
+/** The second event is the first fault that starts after the lag has ended. */
+function countCatchUps(records: readonly FaultRecord[]): number {
+  const faults = records.filter(({ fault }) => fault.episode?.action === CATCH_UP);
+  const episodes = Map.groupBy(faults, ({ fault }) => fault.episode?.number).values();
+  return [...episodes].filter(([lag, ...later]) => {
+    const { bitten = false, stopNs = Infinity } = lag ?? {};
+    return bitten && later.some(({ startNs = 0 }) => startNs >= stopNs);
+  }).length;
 }
 
 /** Extends the progress of the handovers to the episodes that follow them. */
@@ -95,6 +116,9 @@ export function listUntestedPhases(
     ...phases,
     ...Array.from(groups, ([reason, kinds]) => `${joinList(kinds)} in an episode (${reason})`),
     ...listUntestedLeaders(plan, planned, context),
+    ...(countCatchUps(planned) > 0 || isSimulated(context)
+      ? []
+      : [`catch-ups (${omittedActions[CATCH_UP] ?? dropped ?? 'the run was too short'})`]),
   ];
 }
 

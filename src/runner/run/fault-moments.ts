@@ -30,7 +30,8 @@ export class FaultMoments {
     if (name === undefined || maintain === undefined) return;
     const node = entry.nodes[0] ?? (nodes[entry.fault.id % nodes.length] as NodeName);
     entry.maintenance = { name, succeeded: 0 };
-    await repeatMaintenance(entry.maintenance, () => maintain(node, name), isOver);
+    const isInjected = (): boolean => entry.startNs !== undefined;
+    await repeatMaintenance(entry.maintenance, () => maintain(node, name), isOver, isInjected);
   }
 
   /** Calls `begin` once the fault's node has stopped before a step. The node is released if the fault cannot start then. */
@@ -40,16 +41,17 @@ export class FaultMoments {
     begin: () => void,
   ): Promise<void> {
     const { steps } = this;
-    const { atStep } = entry.fault;
+    const { atStep, whileLagging, waitNs } = entry.fault;
     const [node] = entry.nodes;
     if (steps === undefined || node === undefined || atStep === undefined) return begin();
     if (!this.#armed.has(entry)) {
+      if (whileLagging) return begin();
       await steps.awaitRecoveries();
       await this.maintain(entry, isOver);
       await steps.disarm(node);
       await steps.arm(node, atStep);
     }
-    const step = await steps.awaitStep(node);
+    const step = await steps.awaitStep(node, waitNs);
     if (isOver() || isPostponed()) void steps.disarm(node);
     else entry.step = step;
     if (!isOver()) begin();

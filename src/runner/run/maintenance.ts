@@ -22,6 +22,7 @@ export function repeatMaintenance(
   record: MaintenanceRecord,
   perform: () => Promise<void>,
   isOver: () => boolean,
+  isInjected: () => boolean,
 ): Promise<unknown> {
   const called = Promise.withResolvers<void>();
   const attempt = async (): Promise<boolean> => {
@@ -30,7 +31,7 @@ export function repeatMaintenance(
       await perform();
       record.succeeded += 1;
     } catch (error) {
-      if (!isOver()) record.error ??= redact(describeError(error));
+      if (!isOver() && !isInjected()) record.error ??= redact(describeError(error));
     }
     // Some operations continue in the background after their response.
     setTimeout(called.resolve, INTERVAL_MS);

@@ -257,3 +257,53 @@ test('a suspension heals the active fault, and the postponed ones then run one a
     [6e9, 7e9],
   ]);
 });
+
+function script(...faults: readonly Partial<Fault>[]): Fault[] {
+  const episode = { number: 1, action: 'catch-up' };
+  return numberFaults(faults.map((fault) => ({ ...CUT, sequence: 2, episode, ...fault })));
+}
+
+test('an enclosing fault lasts until the enclosed ones are healed, however late that is', () => {
+  const faults = script(
+    { atNs: 1e9, forNs: 4e9, encloses: true },
+    { atNs: 2e9, forNs: 1e9, nodes: ['n2'] },
+    { atNs: 3.5e9, forNs: 1e9, nodes: ['n2'] },
+    { atNs: 5.2e9, forNs: 1e9 },
+  );
+  // The first enclosed fault takes two seconds to heal.
+  const { run, untilIdle } = createFixture(4, ...faults);
+  run.start();
+  untilIdle();
+  const periods = run.records.map(({ startNs = 0, stopNs = 0 }) =>
+    [startNs, stopNs].map((ns) => Math.round(ns / 1e8) / 10),
+  );
+  expect(periods).toEqual([
+    [1, 7],
+    [2, 5],
+    [5.5, 6.5],
+    [7.2, 8.2],
+  ]);
+});
+
+test('an enclosing fault is healed if the load ends before the enclosed ones', () => {
+  const faults = script({ forNs: 4e9, encloses: true }, { atNs: 3e9 }, { atNs: 6e9 });
+  const { run, system, events, untilIdle } = createFixture(0, ...faults);
+  run.start();
+  system.at(2e9, () => run.onLoadDone());
+  expect(untilIdle()).toBeGreaterThan(0);
+  expect(events).toEqual(['start partition', 'stop partition']);
+});
+
+test.each([0, 1, 2])(
+  'an event is repeated while the node lags, which is %d times',
+  async (lags) => {
+    const repeats = [3e9, 5e9].map((atNs) => ({ atNs, whileLagging: true as const }));
+    const later = { atNs: 7e9, episode: { number: 2, action: 'partition' } };
+    const { run, system, untilIdle } = createFixture(0, ...script({}, ...repeats, later));
+    let asked = 0;
+    Object.assign(system, { awaitReady: async (nodes: string[]) => (asked++ < lags ? nodes : []) });
+    run.start();
+    while (untilIdle() === 0) await setImmediate();
+    expect(run.records.map(({ fault }) => fault.id)).toEqual([1, ...[2, 3].slice(0, lags), 4]);
+  },
+);

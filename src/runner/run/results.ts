@@ -268,7 +268,7 @@ export function makeResults(parts: ResultParts): Results {
     ...(hasHandovers(plan.faults) && { handovers: countHandovers(runRecord.faults) }),
     ...(hasHandovers(plan.faults) && parts.fixedLeader && { handovers: 0, fixedLeader: true }),
     ...given({
-      episodes: countEpisodes(runRecord.faults),
+      episodes: countEpisodes(runRecord.faults, runRecord.bulkBytes),
       defaults: describeDefaults(plan, runRecord),
     }),
     ...(plan.maintenance && { maintenance: runRecord.maintenance }),

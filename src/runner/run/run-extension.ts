@@ -1,5 +1,5 @@
 /** The interface through which an extension takes part in one run. Its members are in the order in which they are used. */
-import type { Op } from '../../base/operation.ts';
+import type { NodeName, Op } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import type { Session, System, SystemEvent } from '../../cluster/system.ts';
@@ -8,8 +8,10 @@ import type { RuntimeOptions } from '../../cluster/runtime.ts';
 import type { Target } from '../../cluster/target.ts';
 import type { History, HistoryEvent } from '../../history/event.ts';
 import type { Recorder } from '../../history/recorder.ts';
+import type { Fault } from '../../nemesis/fault.ts';
 import type { ClientPool } from '../clients/client-pool.ts';
 import type { KeyPool } from '../clients/key-pool.ts';
+import type { FaultPhase } from '../clients/pacers.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Phase, Progress } from './run-record.ts';
 import type { Evidence, Obligation } from '../obligations/obligation.ts';
@@ -53,6 +55,10 @@ export interface RunExtension {
   /** Adds the extension's own disturbances to the circumstances of an exit. */
   reviewExit?(exit: ExitEvent): ExitEvent;
   /** Receives each event of the workload's clients. A completion is passed together with its invocation. */
+  /** Of the runs that share their faults, only the first receives them. */
+  onFault?(fault: Fault, nodes: readonly NodeName[], phase: FaultPhase): void;
+  /** The bytes of large values that the system has acknowledged beside the workload's operations. */
+  readonly bulkBytes?: number;
   onOperation?(event: HistoryEvent, invocation?: HistoryEvent): void;
   /** Called when no further operation may start. It must be idempotent. */
   stopLoad?(): void;

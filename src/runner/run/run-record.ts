@@ -84,6 +84,7 @@ export interface RunRecord {
   /** Its partitions are not among `faults`, because they occur without a load and so meet no obligation. */
   readonly tour?: TourRecord | undefined;
   readonly diskSteps?: StepCoverage | undefined;
+  readonly bulkBytes?: number | undefined;
   /** The maintenance operations that ran in the background. */
   readonly maintenance?: readonly MaintenanceRecord[];
   readonly tally: Tally;

@@ -380,6 +380,7 @@ export class Runner {
       tour: this.#tour?.record,
       diskSteps: this.#nemesis.diskSteps,
       maintenance: this.#maintenance.records,
+      bulkBytes: this.#extensions.find((each) => each.bulkBytes)?.bulkBytes,
       tally,
       ...(own === undefined && { updates: countUpdates(recorder.history.events, workload) }),
       failedUpdates: this.#load.failedUpdates,
@@ -435,7 +436,11 @@ export class Runner {
       earlierSteps: this.#options.earlierSteps,
       onRetry: (kind) =>
         this.#notes.push(`${kind} did not take effect as scheduled and was retried at the end`),
-      onDue: (fault) => this.#load.clients.pacer.onFault?.(fault, [], 'due'),
+      onDue: (fault) => {
+        this.#load.clients.pacer.onFault?.(fault, [], 'due');
+        this.#notifyExtensions(fault, [], 'due');
+      },
+      onSkip: (fault) => this.#comparison?.onHealed(fault, []),
       onChange: (record, phase) => this.#onFault(record, phase),
       onDone: () => {
         if (endsWithFaults(plan)) system.at(system.nowNs() + FINAL_LOAD_NS, () => this.#endLoad());
@@ -526,10 +531,16 @@ export class Runner {
     const { fault, nodes, error } = record;
     this.#sampleFault(record, phase);
     this.#load.clients.onFault(fault, nodes, phase);
+    this.#notifyExtensions(fault, nodes, phase);
     if (phase === 'start') return;
     this.#healedNs = this.#options.system.nowNs();
     this.#comparison?.onHealed(fault, nodes);
     if (error !== undefined && KINDS[fault.kind].endsRunOnError) this.#stopWork();
+  }
+
+  #notifyExtensions(...change: Parameters<NonNullable<RunExtension['onFault']>>): void {
+    if (this.#nemesis.isFollower === true) return;
+    for (const extension of this.#extensions) extension.onFault?.(...change);
   }
 
   #onSystemEvent(event: SystemEvent): void {

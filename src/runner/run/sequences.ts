@@ -16,6 +16,11 @@ interface Sequence {
   next: number;
 }
 
+function encloses({ fault: outer }: FaultState, { fault: inner }: FaultState): boolean {
+  const isDuring = inner.atNs > outer.atNs && inner.atNs < outer.atNs + outer.forNs;
+  return outer.encloses === true && inner.sequence === outer.sequence && isDuring;
+}
+
 export class Sequences {
   readonly #run: ConditionContext;
   /** Arms the start condition of a fault. */
@@ -97,9 +102,11 @@ export class Sequences {
       this.#arm(companion, this.#run.nowNs() + companion.fault.atNs - entry.fault.atNs);
   }
 
-  /** Schedules the next fault in the sequence of one that has just been injected, if it preempts that one. */
-  schedulePreemption(entry: FaultState): void {
+  /** Schedules the next fault in the sequence of one that has just been injected, if it starts before that one is healed. */
+  scheduleOverlap(entry: FaultState): void {
     const next = this.findNext(entry);
+    if (next !== undefined && encloses(entry, next))
+      return this.#armAfterRecovery(next, next.fault.atNs - entry.fault.atNs);
     if (next?.fault.preemptsAfterNs === undefined) return;
     entry.continued = true;
     this.#arm(next, this.#run.nowNs() + next.fault.preemptsAfterNs);
@@ -110,6 +117,9 @@ export class Sequences {
     const isOver = entry.continued || entry.fault.accompanies;
     const next = isOver ? undefined : this.findNext(entry);
     if (next === undefined) return;
+    const isEnclosed = this.#run.listActive().some((other) => encloses(other, entry));
+    // The fault that follows the enclosed ones waits for the end of the enclosing one.
+    if (isEnclosed && !this.#run.listActive().some((other) => encloses(other, next))) return;
     const { atNs, forNs } = entry.fault;
     this.#armAfterRecovery(next, Math.max(0, next.fault.atNs - atNs - forNs));
   }

@@ -54,6 +54,7 @@ export class SharedNemesis {
         nemesis: (f, value) => this.#runs.forEach((run) => run.recorder.nemesis(f, value)),
       },
       onDue: (fault) => this.#runs.forEach((run) => run.onDue?.(fault)),
+      onSkip: (fault) => this.#runs.forEach((run) => run.onSkip?.(fault)),
       onChange: (record, phase) => this.#runs.forEach((run) => run.onChange?.(record, phase)),
       onDone: () => {
         this.#done = true;

@@ -45,6 +45,19 @@ export function guardSpace(
     : undefined;
 }
 
+/** Returns the least free space that a node reports, or infinity. A node may be down or deny the request. */
+export async function readFreeBytes(target: Target, { infos = [] }: System): Promise<number> {
+  const ask = async (node: NodeInfo): Promise<number> => {
+    const read = async (): Promise<number | undefined> =>
+      target.freeBytes?.(node, AbortSignal.timeout(TIMEOUT_MS));
+    const bytes = await withTimeout(TIMEOUT_MS, read(), () => new Error('timeout')).catch(
+      () => undefined,
+    );
+    return bytes === undefined || Number.isNaN(bytes) ? Infinity : Math.max(0, bytes);
+  };
+  return Math.min(...(await Promise.all(infos.map(ask))));
+}
+
 class SpaceGuard implements RunExtension, PayloadMeter {
   readonly budget: PayloadBudget;
   hasRead = false;
@@ -65,8 +78,8 @@ class SpaceGuard implements RunExtension, PayloadMeter {
     });
   }
 
-  async prepare({ infos = [] }: System): Promise<void> {
-    const free = Math.min(...(await Promise.all(infos.map((node) => this.#readFreeBytes(node)))));
+  async prepare(system: System): Promise<void> {
+    const free = await readFreeBytes(this.#target, system);
     this.#isFixed = free === Infinity;
     // The buffers of connections matter only where they count toward a limit.
     if (this.#isFixed) this.budget.valuesInFlight = 0;
@@ -122,16 +135,6 @@ class SpaceGuard implements RunExtension, PayloadMeter {
 
   listEvidence(): Evidence[] {
     return [{ name: LARGE_VALUES, isMet: this.hasRead }];
-  }
-
-  /** A node may be down or deny the request, and the other nodes then decide. */
-  async #readFreeBytes(node: NodeInfo): Promise<number> {
-    const read = async (): Promise<number | undefined> =>
-      this.#target.freeBytes?.(node, AbortSignal.timeout(TIMEOUT_MS));
-    const bytes = await withTimeout(TIMEOUT_MS, read(), () => new Error('timeout')).catch(
-      () => undefined,
-    );
-    return bytes === undefined || Number.isNaN(bytes) ? Infinity : Math.max(0, bytes);
   }
 
   #describeLimit(): string {

@@ -27,6 +27,7 @@ interface Period {
   readonly phase: StepPhase;
   /** Resolves when a recovery has ended. */
   ended?: Promise<void>;
+  steps?: readonly string[];
 }
 
 export class StepTriggers {
@@ -36,6 +37,8 @@ export class StepTriggers {
   readonly #earlier: StepCoverage | undefined;
   readonly #random: Random;
   readonly #periods = new Map<NodeName, Period>();
+  /** The steps that every complete recovery has had. Those of a state transfer are not among them. */
+  #usual: readonly string[] | undefined;
 
   /** `earlier` has the steps of other runs of the same system, so that this one can try others first. */
   constructor(disks: SystemDisks, seed: string, earlier: StepCoverage | undefined) {
@@ -57,7 +60,10 @@ export class StepTriggers {
     const period = this.#periods.get(node);
     if (period === undefined) return;
     const known = addStepCoverage(this.#earlier, this.coverage);
-    const trap = aimTrap(trigger, known, period.phase, this.#random);
+    const trap =
+      trigger.skips === undefined
+        ? aimTrap(trigger, known, period.phase, this.#random)
+        : { ...trigger, usual: this.#usual ?? [] };
     await this.#collect(node, { op: 'trap', trap });
   }
 
@@ -67,9 +73,10 @@ export class StepTriggers {
   }
 
   /** Resolves with the step before which the node has stopped, or with undefined if it took no such step in this phase. */
-  async awaitStep(node: NodeName): Promise<string | undefined> {
+  async awaitStep(node: NodeName, waitNs = 0): Promise<string | undefined> {
     const period = this.#periods.get(node);
-    const timeoutMs = period?.phase === 'recovery' ? RECOVERY_TIMEOUT_MS : STEP_TIMEOUT_MS;
+    const usualMs = period?.phase === 'recovery' ? RECOVERY_TIMEOUT_MS : STEP_TIMEOUT_MS;
+    const timeoutMs = Math.max(usualMs, Math.round(waitNs / 1e6));
     const { detail } = await this.#request(node, { op: 'await-trap', timeoutMs });
     if (period === undefined || this.#periods.get(node) !== period) return undefined;
     // A new period keeps the end of the recovery from removing the trap before the node is killed.
@@ -114,7 +121,10 @@ export class StepTriggers {
     });
     if (!isCancelled()) await sleep(CATCH_UP_MS);
     if (isCancelled()) return;
-    void this.disarm(node);
+    void this.disarm(node).then(() => {
+      const { steps = [] } = period;
+      this.#usual = this.#usual?.filter((step) => steps.includes(step)) ?? steps;
+    });
     this.#periods.set(node, { phase: 'running' });
   }
 
@@ -122,6 +132,7 @@ export class StepTriggers {
     const period = this.#periods.get(node);
     if (period === undefined) return;
     const { counters } = await this.#request(node, request);
+    period.steps = Object.keys(counters);
     const steps = Object.entries(counters).map(([step, seen]) => [step, { seen }]);
     this.coverage = addSteps(this.coverage, period.phase, Object.fromEntries(steps));
   }

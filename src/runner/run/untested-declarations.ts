@@ -11,7 +11,7 @@ import {
   type PlanContext,
 } from '../plan/plan-context.ts';
 import { selectKnobs } from '../plan/plan-knobs.ts';
-import { listMaintenance } from '../plan/plan-nemesis.ts';
+import { listMaintenance } from '../plan/plan-maintenance.ts';
 import type { Plan } from '../plan/plan.ts';
 import { findDefaultsNs } from './episodes.ts';
 import type { FaultRecord } from './fault-record.ts';

@@ -1,7 +1,7 @@
 /** Lists the faults that a run left out, so that a pass does not suggest more than it tested. */
 import { joinList } from '../../base/format.ts';
 import { hasHandovers } from '../../nemesis/fault.ts';
-import { FAULT_KINDS, KINDS } from '../../nemesis/kinds.ts';
+import { FAULT_KINDS, KINDS, listKindsNeeding } from '../../nemesis/kinds.ts';
 import type { PlanContext } from '../plan/plan-context.ts';
 import type { Plan } from '../plan/plan.ts';
 import { listUntried } from './coverage.ts';
@@ -36,12 +36,22 @@ export function listUntestedFaults(
   return [
     ...neverRestarted.map((node) => `restart of ${node}`),
     ...kinds,
+    ...listUnsupported(plan, context),
     ...(hasLinks && !hasDelay && !plan.workload.isTest ? ['link:delay'] : []),
     ...(hasHandovers(plan.faults) ? listUntestedMoves(plan, faults) : []),
     ...listUntestedPhases(plan, faults, context),
     ...listUnused(plan, faults, context),
     ...listUndeclared(plan, context),
   ];
+}
+
+/** Returns the kinds that a plain run would have if the machine supported them, such as a power loss without FUSE. */
+function listUnsupported({ omittedActions = {} }: Plan, { capabilities }: PlanContext): string[] {
+  const kinds = listKindsNeeding('mountedDisks', 'faultPoints').filter(
+    (kind) => kind in omittedActions && capabilities[kind] !== true,
+  );
+  const groups = Map.groupBy(kinds, (kind) => omittedActions[kind]);
+  return Array.from(groups, ([reason, same]) => `${joinList(same)} (${reason})`);
 }
 
 /** Returns the sequences of moves that were impossible or did not fit, and their crash if it never took effect. */

@@ -20,6 +20,7 @@ import { type OpenOptions, type Deployment, resolveDeployment, withSurvey } from
 import { withNetworkRemedy } from './network-remedy.ts';
 import { guardSpace, type SpaceReserve } from '../run/space-guard.ts';
 import type { Obligation } from '../obligations/obligation.ts';
+import { createBulkLoad } from '../run/bulk-load.ts';
 import { withPayloads } from '../payloads/with-payloads.ts';
 import { warnOfNoPayloads } from '../plan/plan-payloads.ts';
 import type { PlanContext } from '../plan/plan-context.ts';
@@ -196,7 +197,8 @@ async function createSetup(
           const attached = await Promise.all(
             extensions.map(async (each) => each.attach?.(attachment)),
           );
-          return [...attached, guard].flatMap((each) => each ?? []);
+          const bulk = createBulkLoad(plan, context, runTarget);
+          return [...attached, guard, bulk].flatMap((each) => each ?? []);
         },
         open: (target, beforeStart, signal) =>
           deployment.open(plan, target, { ...settings, beforeStart, signal }),

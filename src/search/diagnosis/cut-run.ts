@@ -7,7 +7,7 @@ import { getSignature } from '../../checkers/signature.ts';
 import { listSuiteEvents } from '../../checkers/suite/suite-events.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import type { History, HistoryEvent } from '../../history/event.ts';
-import { expectEndNs, type Fault, hasHandovers, scheduleEndNs } from '../../nemesis/fault.ts';
+import { expectEndNs, type Fault, hasScripts, scheduleEndNs } from '../../nemesis/fault.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { readSteps, summarizeHandovers } from './read-steps.ts';
 import { type CutRun, listRepeated, type Recipe, type Step } from './recipe.ts';
@@ -28,7 +28,7 @@ export function cutRun(run: RunToCut): CutRun[] {
   const { history, isDurable, knobs, logPatterns } = run;
   const plan = withFixedLength(withRecordedTour(run.plan, history.nemesis), history);
   const recorded = readSteps(plan, listScheduledEvents(plan, history.nemesis));
-  const schedule = hasHandovers(plan.faults) ? plan.faults : undefined;
+  const schedule = hasScripts(plan.faults) ? plan.faults : undefined;
   const steps = schedule === undefined ? recorded : summarizeHandovers(recorded);
   const observed = new Set(run.anomalies.filter(({ type }) => !isInternal(type)).map(getSymptom));
   return Array.from(Map.groupBy(run.anomalies, getSymptom), ([symptom, anomalies]): CutRun => {
@@ -111,7 +111,7 @@ function findFirstViolation(
 /** Returns a plan without faults that ends at the violation and sends operations at the run's measured rate. */
 function toTemplate(plan: Plan, history: History, endNs: number): Plan {
   const { adaptive: _, untilHealed: __, ...rest } = plan;
-  if (hasHandovers(plan.faults)) {
+  if (hasScripts(plan.faults)) {
     const scheduleMs = Math.ceil(scheduleEndNs(plan.faults) / 1e9) * 1000;
     return { ...rest, faults: [], timeLimitMs: Math.min(plan.timeLimitMs, scheduleMs) };
   }

@@ -66,6 +66,7 @@ export function nameShape({ kind, shape, handover, afterWrites }: Fault): string
 
 /** The episodes are another part of a schedule than the handovers, so a recipe may need a shape in only one of them. */
 export function nameInPart(fault: Fault): string {
+  if (fault.episode?.isScripted) return fault.episode.action;
   return `${nameShape(fault)}${fault.episode === undefined ? '' : ' in episodes'}`;
 }
 

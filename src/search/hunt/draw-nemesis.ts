@@ -19,6 +19,8 @@ export interface FaultSpace {
 export interface ToleratedFaults {
   /** The kinds of faults that can be injected and that the mode tolerates. */
   readonly faults: Words;
+  /** Those selections of `SCRIPTED` that it tolerates. */
+  readonly scripted?: readonly Words[];
 }
 
 /** An empty list stands for a request without `--nemesis`, so that it can be fixed like any other value. */
@@ -27,6 +29,15 @@ const NO_FAULTS: Words = ['none'];
 export const DISK_STEPS: Words = ['steps'];
 /** Crashes of one node whose disk is slow, so that each recovery finds unsynced data and is followed by another crash. */
 export const REPEATED_CRASHES: Words = ['combined', 'kill', 'power', 'disk:slow'];
+/**
+ * These runs have only episodes, and few kinds to begin with, which leaves the most time for the scripted ones. The first
+ * has catch-ups from a snapshot, the second disk errors in a maintenance operation, and the third two lagging followers.
+ */
+export const SCRIPTED: readonly Words[] = [
+  ['kill', 'restart', 'power:minority'],
+  ['partition:one', 'disk:[full,eio]'],
+  ['partition:one', 'kill'],
+];
 export const PLAIN_KINDS: Words = ['partition', 'kill', 'pause'];
 /** The presets that have episodes and no handovers. */
 export const EPISODE_PRESETS: Words = ['fitted', 'sweep', 'combined'];
@@ -37,6 +48,8 @@ export function drawNemesis(source: Random, space: FaultSpace, mode: ToleratedFa
   // In the simulator, handovers cost several times as much as a run with episodes.
   if (source.chance(1, space.simulated ? 8 : 4)) return selectPlain(mode);
   if (space.simulated) return ['fitted'];
+  const { scripted = [] } = mode;
+  if (scripted.length > 0 && source.chance(1, 4)) return source.pick(scripted);
   const subset = mode.faults.filter((kind) => kind === 'partition' || source.chance(1, 2));
   const words = [
     ...(subset.length > 0 ? subset : mode.faults),
@@ -46,6 +59,10 @@ export function drawNemesis(source: Random, space: FaultSpace, mode: ToleratedFa
   // A crash in a recovery exposes unsynced data, and the handovers leave little time for such crashes.
   const crashes = [DISK_STEPS, REPEATED_CRASHES].filter((each) => tolerates(mode, each, space));
   return source.pick([[source.pick(['fitted', 'sweep']), ...words], ...crashes]);
+}
+
+export function isScripted(words: Words): boolean {
+  return SCRIPTED.some(([first, second]) => words[0] === first && words[1] === second);
 }
 
 /** Returns the default faults, or those of them that the mode tolerates. */

@@ -481,13 +481,16 @@ test('the first rounds follow store-wide operations, and repeat crashes with and
   const crashes = ['combined', 'kill', 'power', 'disk:slow'];
   expect(firsts.slice(1)).toMatchObject([
     { nemesis: [...(space.workloads[0]?.modes[0]?.faults ?? []), 'maintenance'], args: extreme },
+    { nemesis: ['kill', 'restart', 'power:minority'], args: extreme, nodes: 3 },
+    { nemesis: ['partition:one', 'disk:[full,eio]'], args: extreme, nodes: 3 },
+    { nemesis: ['partition:one', 'kill'], args: extreme, nodes: 5 },
     { nemesis: ['sweep', 'kill'], nemesisAfter: 'compact', args: extreme },
     { nemesis: ['steps'], args },
     { nemesis: crashes, args },
     { nemesis: crashes, args: extreme },
     { valueBytes: 100_000, args },
   ]);
-  const { faults } = await planRun(firsts[2] as PlanRequest, 1, context);
+  const { faults } = await planRun(firsts[5] as PlanRequest, 1, context);
   expect(new Set(faults.map(({ kind, after }) => `${kind} ${after}`))).toEqual(
     new Set(['kill compact']),
   );
@@ -535,7 +538,14 @@ test('a round without disk faults has every other kind', async () => {
     new Set(
       Array.from({ length: 300 }, (_, seed) =>
         makePlan(change(drawRound(seed, space))[0], seed, { ...context, workload }),
-      ).flatMap(({ faults }) => faults.map(({ kind }) => kind)),
+      )
+        // The rounds with every default kind repeat the plain run.
+        .filter(
+          ({ nemesis }) =>
+            !['partition', 'pause', 'kill'].every((kind) => nemesis.includes(kind)) ||
+            nemesis.includes('fitted'),
+        )
+        .flatMap(({ faults }) => faults.map(({ kind }) => kind)),
     );
   const remaining = listKinds((round) => withoutDiskFaults(round, space));
   const removed = [...listKinds((round) => round)].filter((kind) => !remaining.has(kind));

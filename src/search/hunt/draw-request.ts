@@ -14,6 +14,7 @@ import {
   EPISODE_PRESETS,
   type FaultSpace,
   hasHandovers,
+  isScripted,
   namesAny,
   type ToleratedFaults,
 } from './draw-nemesis.ts';
@@ -88,6 +89,8 @@ const LOADS: Readonly<Record<'simulated' | 'real', Record<'handovers' | 'others'
     others: { failovers: [6, 10], rates: [40, 80] },
   },
 };
+/** A follower that has missed few updates catches up from the log that its leader keeps in memory. */
+const SCRIPTED_LOAD: Load = { failovers: [24, 30], rates: [20, 80] };
 const SIMULATED_BURST_RATES: readonly number[] = [50, 100];
 
 /** A run sets few, half or all of the knobs. */
@@ -111,7 +114,8 @@ export function drawRequest(seed: number, space: SearchSpace): PlanRequest {
   const repeatsCrashes = !simulated && (hasSteps || namesAny(nemesis, ['combined']));
   const settings = configure(drawSettings(source, space, repeatsCrashes), fixed);
   // No other workload shares the cluster of a store-wide operation, so half of its runs aim their faults at it.
-  const mayAim = fixed.nemesis === undefined && !hasSteps && !nemesis.includes('none');
+  const mayAim =
+    fixed.nemesis === undefined && !hasSteps && !isScripted(nemesis) && !nemesis.includes('none');
   const storeWide = listOperations(mix).find((f) => space.storeWide.includes(f));
   const { nemesisAfter = mayAim && source.split('aim').chance(1, 2) ? storeWide : undefined } =
     fixed;
@@ -210,8 +214,8 @@ function drawLoad(
   // Racing clients cannot also probe the nodes after a handover.
   const races = (!simulated && source.split('races').chance(1, handsOver ? 4 : 2)) || undefined;
   if (nemesis.includes('none')) return { timeLimitS: 5, ops: simulated ? 500 : 5000, races };
-  const { failovers, rates } =
-    LOADS[simulated ? 'simulated' : 'real'][handsOver ? 'handovers' : 'others'];
+  const usual = LOADS[simulated ? 'simulated' : 'real'][handsOver ? 'handovers' : 'others'];
+  const { failovers, rates } = !simulated && isScripted(nemesis) ? SCRIPTED_LOAD : usual;
   const lengthS = Math.ceil(failoverS * source.between(...failovers));
   const { timeLimitS = Math.max(isolatesRuns ? MIN_SHARED_ROUND_S : 0, lengthS) } = fixed;
   const isSlow = !simulated && failoverMs > MIN_ADAPTIVE_FAILOVER_MS;

@@ -5,7 +5,15 @@
 import { given } from '../../base/given.ts';
 import { random } from '../../base/random.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
-import { DISK_STEPS, getKind, hasHandovers, namesAny, PLAIN, PLAIN_KINDS } from './draw-nemesis.ts';
+import {
+  DISK_STEPS,
+  getKind,
+  hasHandovers,
+  isScripted,
+  namesAny,
+  PLAIN,
+  PLAIN_KINDS,
+} from './draw-nemesis.ts';
 import {
   canDrawRate,
   drawRequest,
@@ -35,8 +43,9 @@ export function drawRound(seed: number, space: SearchSpace, previous?: PlanReque
   if (heavy !== undefined) return heavy;
   const cluster = previous === undefined ? space : onCluster(space, previous);
   const drawn = drawRequest(seed, cluster);
-  // A handover ends as soon as the first run has served a read and an update.
-  const isSteered = hasHandovers(drawn.nemesis ?? PLAIN, space);
+  // A handover ends as soon as the first run has served a read and an update, and only that run writes large values.
+  const { nemesis = PLAIN } = drawn;
+  const isSteered = hasHandovers(nemesis, space) || isScripted(nemesis);
   const [first, ...others]: Round = mustRunAlone(drawn, space)
     ? [drawn]
     : drawSharedRound(seed, cluster, isSteered);
@@ -96,6 +105,7 @@ export function drawHeavyRound(seed: number, space: SearchSpace): Round | undefi
   const modes = workload.modes.map((mode) => ({
     ...mode,
     faults: mode.faults.filter((kind) => HEAVY_KINDS.includes(kind)),
+    scripted: [],
   }));
   // Large values cause snapshots and log rotation by themselves, and a knob could make every write copy all the data.
   const cluster = { ...space, workloads: [{ ...workload, modes }], knobs: {}, maintenance: [] };

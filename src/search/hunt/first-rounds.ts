@@ -130,6 +130,11 @@ function listFaultRounds(
     const flags = { nemesis: KILLS, nemesisAfter, mix: mix.join() };
     return [[drawRequest(seeds.next(), withFlags({ ...extreme, workloads: [workload] }, flags))]];
   });
+  // Two followers can lag only in a cluster of five.
+  const largest = withKnobs(listExtremeKnobs(space), space.nodeCounts.at(-1));
+  const scripted = (mode.scripted ?? []).flatMap((words) =>
+    draw(words.at(-1) === 'kill' ? largest : extreme, words),
+  );
   const stepSizes = space.steps?.nodeCounts.length ? space.steps.nodeCounts : [undefined];
   const steps = tolerates(mode, DISK_STEPS, space) ? stepSizes : [];
   const crashes = Object.keys(space.knobs).length > 0 ? [withKnobs([]), extreme] : [extreme];
@@ -139,6 +144,7 @@ function listFaultRounds(
     ...(isFast
       ? draw(withFlags(extreme, { timeLimitS }), kinds)
       : draw(extreme, ['sweep', ...kinds])),
+    ...scripted,
     ...aimed,
     ...steps.flatMap((nodes) => draw(withKnobs([], nodes), DISK_STEPS)),
     ...(tolerates(mode, REPEATED_CRASHES, space) ? crashes : []).flatMap((each) =>

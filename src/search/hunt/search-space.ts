@@ -18,7 +18,11 @@ import type { OwedFault } from '../../runner/obligations/owed-faults.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { planTimeUnit } from '../../runner/plan/plan-failover.ts';
 import { canSteerLoad } from '../../runner/plan/plan-handovers.ts';
-import { listMaintenance } from '../../runner/plan/plan-nemesis.ts';
+import type { NodeName } from '../../base/operation.ts';
+import { allowsShape, type FaultChoice, parseNemesis } from '../../nemesis/nemesis.ts';
+import { getKind, SCRIPTED, type Words } from './draw-nemesis.ts';
+import { planScriptOptions } from '../../runner/plan/plan-added-faults.ts';
+import { listMaintenance, listOwnMaintenance } from '../../runner/plan/plan-maintenance.ts';
 import { explainNoPayloads } from '../../runner/plan/plan-payloads.ts';
 import { isAlreadyRunning, type PlanRequest } from '../../runner/plan/plan-request.ts';
 import {
@@ -285,8 +289,28 @@ function surveyFaults(
     faults: faults.usable
       .map(({ kind }) => kind)
       .filter((kind) => kind !== 'member' || changesMembers),
+    scripted: surveyScripted({ ...request, mode: mode?.name }, faults.usable, nodes, context),
     skipped: listSkippedFaults(faults),
   };
+}
+
+/** These selections name shapes, which would run even if the mode did not tolerate them. */
+function surveyScripted(
+  request: PlanRequest,
+  tolerated: readonly FaultChoice[],
+  nodes: readonly NodeName[],
+  context: PlanContext,
+): Words[] {
+  const options = planScriptOptions(request, context, tolerated);
+  if (typeof options === 'string' || nodes.length < 3) return [];
+  const hasMaintenance = listOwnMaintenance(request, context).length > 0;
+  const isTolerated = ({ kind, shapes }: FaultChoice): boolean =>
+    (kind !== 'disk' || hasMaintenance) &&
+    shapes.every((shape) => allowsShape(tolerated, { kind, shape }));
+  // The power loss only mounts the disks, without which a catch-up has its other events.
+  return SCRIPTED.map((words) =>
+    words.filter((word) => options.seesSteps || getKind(word) !== 'power'),
+  ).filter((words) => parseNemesis(words).every(isTolerated));
 }
 
 /** Returns undefined for a workload that the hunt does not use. One that the user named is always used. */

@@ -26,25 +26,27 @@ const UUID = /[a-f\d]{8}(?:-[a-f\d]{4}){3}-[a-f\d]{12}/gi;
 /** A hexadecimal counter may have no digits, as in `log.ae`. `db` is exempt, because it is a common extension. */
 const HEXADECIMAL_EXTENSION = /(?<=\.)(?!db$)[a-f]+$/;
 
+type Changes = WeakMap<Inode, string | undefined>;
+
 export class StepNames {
   readonly #fs: FileSystem;
-  /** The files that the node has written and synced since it started. */
-  #written: WeakSet<Inode>;
-  #synced: WeakSet<Inode>;
+  /** The names under which the node has written and synced files since it started. A recycled log segment gets a new one. */
+  #written: Changes;
+  #synced: Changes;
   readonly #lastChanges = new WeakMap<Inode, string>();
 
   /** The node is already running, so it may have written and synced any existing file. */
   constructor(fs: FileSystem) {
-    const files = Array.from(walk(fs.root), ([, inode]) => inode);
+    const files = Array.from(walk(fs.root), ([, inode]) => [inode, inode.location?.name] as const);
     this.#fs = fs;
-    this.#written = new WeakSet(files);
-    this.#synced = new WeakSet(files);
+    this.#written = new WeakMap(files);
+    this.#synced = new WeakMap(files);
   }
 
   /** Starts a new incarnation of the node, whose first write and sync of each file are steps of their own. */
   restart(): void {
-    this.#written = new WeakSet();
-    this.#synced = new WeakSet();
+    this.#written = new WeakMap();
+    this.#synced = new WeakMap();
   }
 
   /** Returns undefined for a request that is not a step. */
@@ -84,9 +86,10 @@ export class StepNames {
   }
 }
 
-function markFirst(change: string, changed: WeakSet<Inode>, file: Inode): string {
-  if (changed.has(file)) return change;
-  changed.add(file);
+function markFirst(change: string, changed: Changes, file: Inode): string {
+  const name = file.location?.name;
+  if (changed.has(file) && changed.get(file) === name) return change;
+  changed.set(file, name);
   return `first ${change}`;
 }
 

@@ -23,6 +23,8 @@ interface ArmedTrap extends Trap {
   readonly armedAtMs: number;
   /** Resolves with the step when the stall has ended, or without one when the trap is removed. */
   readonly result: PromiseWithResolvers<string | undefined>;
+  /** The steps that have counted toward `skips`. */
+  readonly passed: Set<string>;
   tripped?: { readonly file: Inode; readonly atMs: number; readonly poll: NodeJS.Timeout };
 }
 
@@ -71,7 +73,12 @@ export class StepTrap {
       this.#names.restart();
     }
     this.#remove();
-    this.#trap = trap && { ...trap, armedAtMs: performance.now(), result: Promise.withResolvers() };
+    this.#trap = trap && {
+      ...trap,
+      armedAtMs: performance.now(),
+      result: Promise.withResolvers(),
+      passed: new Set(),
+    };
     const counts = this.#counts;
     this.#counts = {};
     return counts;
@@ -106,6 +113,8 @@ export class StepTrap {
     const file = this.#fs.inode(request.inodeId);
     if (atMs - trap.armedAtMs < (trap.delaysMs?.[step] ?? 0)) return;
     if (trap.sameFile && file !== this.#lastFile) return;
+    if (trap.passed.size === 0 && trap.usual?.includes(step)) return;
+    if (trap.passed.add(step).size <= (trap.skips ?? 0)) return;
     trap.tripped = { file, atMs, poll: setInterval(() => this.#poll(trap, atMs), KILL_POLL_MS) };
     setTimeout(() => trap.result.resolve(step), trap.stallMs);
   }

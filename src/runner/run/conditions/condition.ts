@@ -33,6 +33,7 @@ export interface ConditionContext {
     | 'isLeaderless'
     | 'listLeaders'
     | 'settled'
+    | 'awaitReady'
   > &
     Partial<Pick<System, 'status'>>;
   readonly entries: readonly FaultState[];
@@ -40,6 +41,8 @@ export interface ConditionContext {
   readonly awaitsCopies: boolean;
   listActive(): FaultState[];
   listCompanions(entry: FaultState): readonly FaultState[];
+  /** Leaves out this fault, and continues with the next one of its sequence. */
+  skip(entry: FaultState): void;
   /** Makes the clients busy until the fault has been injected. */
   raiseLoad(entry: FaultState): void;
   /** Leaves out this fault and the rest of the episodes. */

@@ -8,6 +8,7 @@ import { whenTakenOver } from './takeover.ts';
 
 /** A handover continues for this long after a crash, so that the last messages of the node arrive. */
 const IN_FLIGHT_NS = 40e6;
+const ENCLOSED_POLL_NS = 10e6;
 
 /** `handOver` starts the next handover before it heals this one, or the one that the fault accompanies. */
 export function createEndConditions(
@@ -37,9 +38,25 @@ function whenElapsed(entry: FaultState, run: ConditionContext, heal: End): Condi
     if (entry.cutShort) heal(entry.cutShort);
     // The wait for an idle application and a slow shutdown must not shorten an outage.
     else if (isLongOutage(entry.fault)) run.at(run.nowNs() + forNs, () => heal(cause));
+    else if (entry.fault.encloses) awaitEnclosed(entry, run, () => heal(cause));
     else if (!untilLast) run.at((isOnSchedule ? atNs : startNs) + forNs, () => heal(cause));
   };
   return { arm };
+}
+
+/** The enclosed faults wait for the system, so the planned end of the last one says nothing about its real end. */
+function awaitEnclosed(entry: FaultState, run: ConditionContext, heal: () => void): void {
+  const { atNs, forNs, sequence } = entry.fault;
+  const last = run.entries.findLast(
+    ({ fault }) => fault.sequence === sequence && fault.atNs < atNs + forNs,
+  );
+  const { fault = entry.fault } = last ?? {};
+  const tailNs = last === entry ? forNs : atNs + forNs - fault.atNs - fault.forNs;
+  const poll = (): void => {
+    if (last === entry || last?.state === 'off') run.at(run.nowNs() + tailNs, heal);
+    else run.at(run.nowNs() + ENCLOSED_POLL_NS, poll);
+  };
+  poll();
 }
 
 /** A node that is still restarting may be needed for the election, so the time counts from when it is back. */

@@ -13,7 +13,11 @@ import { whenElected } from './takeover.ts';
 
 /** How long before a fault without a step its maintenance operation starts. */
 const MAINTENANCE_LEAD_NS = 300e6;
+/** Large values have reached their size after this long. */
+const BULK_LEAD_NS = 500e6;
 const MEMBERS_POLL_NS = 20e6;
+/** A node that has caught up shows within this time that it is ready. */
+const READY_MS = 150;
 
 export function createStartCondition(
   entry: FaultState,
@@ -22,23 +26,41 @@ export function createStartCondition(
   reactions: Reactions,
   begin: Begin,
 ): Condition {
-  const { atStep, maintenance, episode, accompanies } = entry.fault;
+  const { atStep, maintenance, episode, accompanies, whileLagging } = entry.fault;
   const isOver = (): boolean => run.isStopped() || entry.state !== 'planned';
   const state = { isOver, isPostponed: run.mustPostpone };
-  const beginAtStep = (): void => begin(entry.step === undefined ? 'timeout' : 'step');
+  const beginAtStep = (): void => {
+    if (entry.step !== undefined) begin('step');
+    else if (whileLagging) run.skip(entry);
+    else begin('timeout');
+  };
+  const step = whenDue(run, () => {
+    if (episode !== undefined && !atStep?.inRecovery) run.raiseLoad(entry);
+    const awaitStep = (): void => void moments.awaitStep(entry, state, beginAtStep);
+    if (entry.fault.bulk === undefined) awaitStep();
+    else run.at(run.nowNs() + BULK_LEAD_NS, awaitStep);
+  });
   if (atStep !== undefined)
-    return whenDue(run, () => void moments.awaitStep(entry, state, beginAtStep));
+    return episode?.leaders === undefined ? step : whenBusy(entry, run, reactions, begin, step);
   const trigger = entry.fault.after === undefined ? undefined : whenTriggered(entry, run, begin);
   const condition =
     episode === undefined || accompanies
       ? selectTrigger(entry, run, begin)
       : whenBusy(entry, run, reactions, begin, trigger);
+  if (whileLagging) return whenLagging(entry, run, condition);
   if (maintenance === undefined) return condition;
+  // A node keeps running with a failed disk, so its operation continues until that is healed.
+  const endsMaintenance = (): boolean =>
+    entry.fault.kind === 'disk' ? run.isStopped() || isEnding(entry) : isOver();
   const arm = (dueNs: number): void => {
-    run.at(dueNs - MAINTENANCE_LEAD_NS, () => void moments.maintain(entry, isOver));
+    run.at(dueNs - MAINTENANCE_LEAD_NS, () => void moments.maintain(entry, endsMaintenance));
     condition.arm?.(dueNs);
   };
   return { ...condition, arm };
+}
+
+function isEnding({ state }: FaultState): boolean {
+  return state === 'stopping' || state === 'off';
 }
 
 function selectTrigger(entry: FaultState, run: ConditionContext, begin: Begin): Condition {
@@ -62,6 +84,18 @@ function nameTimedStart({ accompanies, sequence }: Fault): StartCause {
 
 function whenDue(run: ConditionContext, fn: () => void): Condition {
   return { arm: (dueNs) => run.at(dueNs, fn) };
+}
+
+/** Arms `inner` unless the node that the episode has made lag is ready. */
+function whenLagging(entry: FaultState, run: ConditionContext, inner: Condition): Condition {
+  const check = async (): Promise<void> => {
+    const { number } = entry.fault.episode ?? {};
+    const { nodes = [] } = run.entries.find(({ fault }) => fault.episode?.number === number) ?? {};
+    const lagging = (await run.system.awaitReady?.(nodes, READY_MS)) ?? [];
+    if (lagging.length === 0) run.skip(entry);
+    else inner.arm?.(run.nowNs());
+  };
+  return { ...inner, ...whenDue(run, () => void check()) };
 }
 
 /**

@@ -1,0 +1,141 @@
+import { describe, expect, test } from 'vitest';
+import {
+  ETCD,
+  IN_MEMORY,
+  listActions,
+  listKinds,
+  listShapes,
+  planOne,
+  planSeeds,
+  SUPPORTED,
+} from '../../runner/plan/make-plan.case.ts';
+import type { PlanRequest } from '../../runner/plan/plan-request.ts';
+import type { Plan } from '../../runner/plan/plan.ts';
+import { listUntestedFaults } from '../../runner/run/untested-faults.ts';
+import { type Fault, restoresDefaults } from '../fault.ts';
+
+const LONG = { ...ETCD, timeLimitS: 600 };
+
+function listScripts(plan: Plan, action?: string): Fault[][] {
+  const faults = listActions(plan).filter(
+    ({ episode }) => episode?.isScripted && (action ?? episode.action) === episode.action,
+  );
+  return [...Map.groupBy(faults, ({ episode }) => episode?.number).values()];
+}
+
+describe('a plain run', () => {
+  test('has each script once while the knobs are set, a restart, a disk error and a power loss', async () => {
+    for (const plan of await planSeeds(ETCD)) {
+      const scripts = listScripts(plan);
+      expect(scripts.map(([first]) => first?.episode?.action)).toEqual([
+        'crash under large values',
+        'catch-up',
+        'disk error in maintenance',
+      ]);
+      const defaultsId = plan.faults.find(restoresDefaults)?.id ?? Infinity;
+      expect(scripts.flat().filter(({ id }) => id > defaultsId)).toEqual([]);
+      expect(listKinds(plan.faults)).toEqual(expect.arrayContaining(['restart', 'disk', 'power']));
+      expect(plan.owedFaults).toContainEqual({ kind: 'power', origin: 'default' });
+    }
+  });
+
+  const withCaveat = (name: string): object => ({
+    modes: [
+      { name: 'only', promises: ['linearizable'], about: '', faultCaveats: { [name]: 'No.' } },
+    ],
+  });
+
+  test.each<[string, PlanRequest, object | undefined, object, string[]]>([
+    ['a caveat for power', {}, undefined, withCaveat('power'), ['disk', 'restart']],
+    ['a caveat for kill+power', {}, undefined, withCaveat('kill+power'), ['restart']],
+    ['a caveat for kill:all', {}, undefined, withCaveat('kill:all'), ['restart']],
+    ['one node', { nodes: 1 }, undefined, {}, ['power', 'restart']],
+    ['data in memory', {}, IN_MEMORY, {}, []],
+    ['a dynamic quorum', {}, { dynamicQuorum: true }, {}, []],
+    ['a running cluster', {}, undefined, { runtime: 'cluster default' }, []],
+    ['fewer kinds', { nemesis: ['partition,kill'] }, undefined, {}, []],
+  ])('with %s adds only what the system promises', async (_, flags, target, more, kinds) => {
+    const plans = await planSeeds({ ...ETCD, ...flags }, target, more, 5);
+    const added = listKinds(plans.flatMap(({ faults }) => faults)).filter((kind) =>
+      ['disk', 'power', 'restart'].includes(kind),
+    );
+    expect(added).toEqual(kinds);
+    expect(plans.map(({ caveat }) => caveat).filter(Boolean)).toEqual([]);
+  });
+
+  test('without FUSE lists its disk faults as not tested, and does not owe them', async () => {
+    const capabilities = { ...SUPPORTED, disk: 'no FUSE', power: 'no FUSE' };
+    const plan = await planOne(ETCD, undefined, { capabilities });
+    expect(plan.faults.filter(({ atStep }) => atStep)).toEqual([]);
+    expect(plan.owedFaults?.map(({ kind }) => kind).join()).not.toMatch(/disk|power/);
+    const context = { runtime: 'process', capabilities, subject: { target: {} }, modes: [] };
+    expect(listUntestedFaults(plan, [], context as never)).toContain('disk and power (no FUSE)');
+  });
+});
+
+describe('a catch-up', () => {
+  test('has every second event before any variant repeats', async () => {
+    for (const plan of await planSeeds(LONG, undefined, {}, 5)) {
+      const events = listScripts(plan, 'catch-up')
+        .slice(0, 6)
+        .map((faults) => faults.at(-1) as Fault)
+        .map(({ atStep, maintenance, episode }) =>
+          atStep ? 'step' : (maintenance ?? (episode?.leaders ? 'leader' : 'restart')),
+        );
+      expect(new Set(events)).toEqual(new Set(['step', 'defragment', 'leader', 'restart']));
+    }
+  });
+
+  test.each([
+    [3, 1],
+    [5, 2],
+  ])('on %d nodes lets up to %d of them lag at once', async (nodes, most) => {
+    const plans = await planSeeds({ ...LONG, nodes }, undefined, {}, 5);
+    const counts = plans
+      .flatMap((plan) => listScripts(plan, 'catch-up'))
+      .map(([lag, ...later]) => {
+        const isLong = ({ atNs, forNs }: Fault) => atNs < lag!.atNs + lag!.forNs && forNs > 1e9;
+        return 1 + later.filter(isLong).length;
+      });
+    expect(Math.max(...counts)).toBe(most);
+  });
+
+  test('never lets a fixed leader lag', async () => {
+    const plans = await planSeeds(LONG, { fixedLeader: true }, {}, 5);
+    const lagging = plans
+      .flatMap((plan) => listScripts(plan, 'catch-up'))
+      .map(([lag]) => lag?.nodes);
+    expect(new Set(lagging.flat())).toEqual(new Set(['n2', 'n3']));
+  });
+
+  test('disturbs only one replica of Hermes, whose others have the data in memory', async () => {
+    const plans = await planSeeds({ timeLimitS: 600 }, undefined, {}, 5);
+    const catchUps = plans.flatMap((plan) => listScripts(plan, 'catch-up'));
+    const counts = catchUps.map((faults) => new Set(faults.flatMap(({ nodes }) => nodes)).size);
+    expect(new Set(counts)).toEqual(new Set([1]));
+  });
+
+  test('uses only the shapes that the user has named', async () => {
+    const plans = await planSeeds({ ...LONG, nemesis: ['kill:one'] }, undefined, {}, 5);
+    const faults = plans.flatMap((plan) => listScripts(plan, 'catch-up')).flat();
+    expect(listShapes(faults)).toEqual(['kill:one']);
+  });
+});
+
+test.each<[PlanRequest, object, string]>([
+  [{ maxOutageS: 30 }, {}, 'not with --max-outage'],
+  [{}, { runtime: 'cluster default' }, 'they need nodes that the run starts'],
+])('with %j and %j, a run has no scripts', async (flags, more, reason) => {
+  const plan = await planOne({ ...ETCD, ...flags }, undefined, more);
+  expect([listScripts(plan), plan.omittedActions?.['catch-up']]).toEqual([[], reason]);
+});
+
+test.each<[PlanRequest, object | undefined, (number | undefined)[]]>([
+  [{}, undefined, [780_000]],
+  [{}, { maxValueBytes: undefined }, [undefined]],
+  [{ valueBytes: 1000 }, undefined, [undefined]],
+  [{ workload: 'watch' }, undefined, [undefined]],
+])('with %j and %j, the large values have %j bytes', async (flags, target, sizes) => {
+  const [[lag] = []] = listScripts(await planOne({ ...ETCD, ...flags }, target), 'catch-up');
+  expect([lag?.episode?.action, lag?.bulk?.valueBytes]).toEqual(['catch-up', ...sizes]);
+});

@@ -1,0 +1,244 @@
+/**
+ * Draws the episodes whose faults depend on each other: catch-ups, crashes of the leader under large values, and disk
+ * errors in a maintenance operation. A node that independent faults stop misses only a few small updates, and so never needs a state transfer.
+ */
+import { given } from '../../base/given.ts';
+import type { NodeName } from '../../base/operation.ts';
+import type { Random } from '../../base/random.ts';
+import { killsNodes } from '../constraints.ts';
+import { NEW_FILE } from '../disk-steps.ts';
+import type { Fault, FaultKind } from '../fault.ts';
+import { allowsShape, type FaultChoice } from '../nemesis.ts';
+import { retarget } from '../retarget.ts';
+import { drawFault } from './episode-faults.ts';
+import { type EpisodeOptions, WAIT_FAILOVERS } from './episode-options.ts';
+
+export const CATCH_UP = 'catch-up';
+
+/** One fault of a script. Its `atNs` is relative to the start of the episode. */
+export interface ScriptedFault {
+  readonly fault: Fault;
+  readonly seeksLeader?: true;
+}
+
+export interface Script {
+  readonly name: string;
+  /** The first draw is the variant that a short run needs most. */
+  draw(): ScriptedFault[];
+}
+
+interface Draw extends EpisodeOptions {
+  readonly random: Random;
+  /** Returns those of the kinds that the run may inject into one node. */
+  readonly select: (...kinds: FaultKind[]) => FaultKind[];
+}
+
+/** The second event of a catch-up, and what happens while the node lags. */
+interface Variant {
+  readonly event: 'step' | 'restart' | 'maintenance' | 'leader';
+  readonly meanwhile: 'restarts' | 'second lag' | 'nothing';
+}
+
+/** Times are in failovers. A lag is long enough for the others to replace the node as their leader, and to write. */
+const LAG = 0.8;
+const BRIEF = 0.03;
+/** The time that the second follower gets to catch up before the first one returns. */
+const HEAD_START = 0.5;
+/** The second event follows the start of the node by one of these, because the length of a catch-up is unknown. */
+const DELAYS = [0.1, 0.2, 0.4];
+const TIMED_EVENTS = 3;
+/** Each crash comes this many disk steps later than the previous one, so that the node still lags after the early ones. */
+const STEP_STRIDE = 3;
+const STEP_CRASHES = 5;
+/** Other threads and nodes continue for this long after the disk has stopped. */
+const STALL_MS = 200;
+const DISK_ERRORS = ['full', 'eio'];
+/** This is enough for several attempts of a maintenance operation. */
+const FAILED_DISK_NS = 400e6;
+/** The scripts set their own lengths. */
+const STYLE = { lengths: [1], strength: 1 };
+const LAG_BYTES = 4e6;
+/** This outlasts the wait for a disk step. */
+const CRASH_BYTES = 16e6;
+
+/** Returns the scripts for which the run has the faults, in the order in which it repeats them. */
+export function listScripts(
+  random: Random,
+  choices: readonly FaultChoice[],
+  options: EpisodeOptions,
+): Script[] {
+  const { scripts, nodes, maintenance } = options;
+  if (scripts === undefined) return [];
+  const shape = nodes.length === 1 ? 'all' : 'one';
+  const select: Draw['select'] = (...kinds) =>
+    kinds.filter((kind) => allowsShape(choices, { kind, shape }));
+  const draw = { ...options, random, select };
+  const cycle = <T>(
+    name: string,
+    variants: T[],
+    use: (variant: T) => ScriptedFault[],
+  ): Script[] => {
+    let turn = 0;
+    const drawNext = (): ScriptedFault[] => use(variants[turn++ % variants.length] as T);
+    return variants.length === 0 ? [] : [{ name, draw: drawNext }];
+  };
+  const isReplicated = nodes.length >= 3;
+  const mayCrash = scripts.valueBytes !== undefined && select('kill').length > 0;
+  const errors = DISK_ERRORS.filter((error) =>
+    allowsShape(choices, { kind: 'disk', shape: error }),
+  );
+  const mayFail = isReplicated && select('partition').length > 0 && errors.length > 0;
+  const catchUps = cycle(CATCH_UP, isReplicated ? random.shuffle(listVariants(draw)) : [], (each) =>
+    drawCatchUp(draw, each),
+  );
+  return [
+    ...cycle('crash under large values', mayCrash ? [NEW_FILE, undefined] : [], (step) =>
+      drawBulkCrash(draw, step),
+    ),
+    ...catchUps,
+    ...cycle('disk error in maintenance', mayFail ? random.shuffle(maintenance) : [], (name) =>
+      drawFailedMaintenance(draw, name, random.pick(errors)),
+    ),
+    ...catchUps,
+  ];
+}
+
+function listVariants(draw: Draw): Variant[] {
+  const { select, scripts, nodes, maintenance } = draw;
+  const stops = select('kill', 'restart').length > 0;
+  const lags = stops || select('partition').length > 0;
+  const sparesOthers = scripts?.sparesOthers === true;
+  const events = [
+    ...(select('restart').length > 0 ? ['restart' as const] : []),
+    ...(lags && maintenance.length > 0 ? ['maintenance' as const] : []),
+    ...(lags && !sparesOthers ? ['leader' as const] : []),
+  ];
+  // A restart discards the part of the log that a node keeps in memory, so the follower then needs a snapshot.
+  const usual = stops && !sparesOthers ? 'restarts' : 'nothing';
+  const step = scripts?.seesSteps && select('kill').length > 0 && ({ event: 'step' } as const);
+  const second = nodes.length >= 5 && lags && !sparesOthers;
+  return [
+    ...events.map((event): Variant => {
+      return { event, meanwhile: draw.random.pick([usual, 'nothing']) };
+    }),
+    // A state transfer has many steps, of which one catch-up reaches only some.
+    ...(step ? Array<Variant>(STEP_STRIDE).fill({ ...step, meanwhile: usual }) : []),
+    ...(second
+      ? Array<Variant>(STEP_STRIDE).fill({ event: 'leader', meanwhile: 'second lag' })
+      : []),
+  ];
+}
+
+function drawCatchUp(draw: Draw, { event, meanwhile }: Variant): ScriptedFault[] {
+  const { random, select, nodes, fixedLeader, failoverNs } = draw;
+  const followers = random.shuffle(nodes.slice(fixedLeader ? 1 : 0));
+  const [node, second] = followers as [NodeName, NodeName];
+  const stops = select('kill', 'restart');
+  const lags = select('kill', 'restart', 'partition');
+  // Only a restart shows the disk steps of a recovery.
+  const lag = drawOn(draw, node, event === 'step' ? stops : lags, LAG);
+  const enclosed: Fault[] = [];
+  let endNs = lag.forNs;
+  const enclose = (fault: Fault, gap: number): void => {
+    enclosed.push({ ...fault, atNs: endNs });
+    endNs += fault.forNs + Math.round(gap * failoverNs);
+  };
+  if (meanwhile === 'second lag') enclose(drawOn(draw, second, lags, LAG), HEAD_START);
+  if (meanwhile === 'restarts')
+    for (const other of followers.slice(1)) enclose(drawOn(draw, other, stops, BRIEF), BRIEF);
+  const first: Fault = {
+    ...withoutRestartWait(lag),
+    ...planBulk(draw, LAG_BYTES),
+    ...(enclosed.length > 0 && { encloses: true }),
+    forNs: endNs,
+    waitNs: 0,
+  };
+  const events = drawEvents(draw, event, node, second).map(({ fault, seeksLeader }, i) => {
+    const atNs = endNs + fault.atNs;
+    endNs = atNs + fault.forNs;
+    const repeat = i > 0 && ({ whileLagging: true } as const);
+    return { fault: { waitNs: 0, ...fault, ...repeat, atNs }, ...(seeksLeader && { seeksLeader }) };
+  });
+  return [...[first, ...enclosed].map((fault) => ({ fault })), ...events];
+}
+
+/** Returns the second event and its repetitions. The `atNs` of each is its delay after the previous fault. */
+function drawEvents(
+  draw: Draw,
+  event: Variant['event'],
+  node: NodeName,
+  other: NodeName,
+): ScriptedFault[] {
+  const { random, select, nodes, fixedLeader, failoverNs, maintenance, triggers } = draw;
+  const delayNs = Math.round(random.pick(DELAYS) * failoverNs);
+  if (event === 'step') {
+    const offset = random.below(STEP_STRIDE);
+    return Array.from({ length: STEP_CRASHES }, (_, i) => {
+      const atStep = { inRecovery: true, skips: offset + i * STEP_STRIDE } as const;
+      return { fault: { ...drawOn(draw, node, ['kill'], BRIEF), atStep } };
+    });
+  }
+  const outages = select('kill', 'restart', 'partition');
+  if (event === 'maintenance') {
+    // The operation is repeated until the node serves an update, which shows that it has caught up.
+    const wait = triggers[0] !== undefined && { after: triggers[0], afterOnNode: true };
+    const fault = { ...drawOn(draw, node, outages, BRIEF), ...wait, atNs: delayNs };
+    const waitNs = WAIT_FAILOVERS * failoverNs;
+    return [{ fault: { ...fault, waitNs, maintenance: random.pick(maintenance) } }];
+  }
+  return Array.from({ length: TIMED_EVENTS }, (_, i): ScriptedFault => {
+    if (event === 'restart') {
+      const fault = withoutRestartWait(drawOn(draw, node, ['restart'], BRIEF));
+      return { fault: { ...fault, atNs: delayNs * 2 ** i } };
+    }
+    const fault = drawOn(draw, fixedLeader ? (nodes[0] as NodeName) : other, outages, LAG);
+    const timing = { atNs: random.pick([0, delayNs]), recoveryNs: failoverNs };
+    return { fault: { ...fault, ...timing }, seeksLeader: true };
+  });
+}
+
+/** Large values make the leader fill its segments, so that a crash may find a record that spans two of them. */
+function drawBulkCrash(draw: Draw, step: string | undefined): ScriptedFault[] {
+  const { random, nodes, fixedLeader, scripts } = draw;
+  const node = fixedLeader ? (nodes[0] as NodeName) : random.pick(nodes);
+  const fault = {
+    ...drawOn(draw, node, ['kill'], BRIEF),
+    ...planBulk(draw, CRASH_BYTES),
+    ...(scripts?.seesSteps && { atStep: given({ step, stallMs: STALL_MS }) }),
+  };
+  return [{ fault, seeksLeader: true }];
+}
+
+/**
+ * A node usually exits at the first failed write to its log, which hides how its other writers handle an error. One that
+ * is cut off has nothing to log, so its maintenance operation gets the error.
+ */
+function drawFailedMaintenance(draw: Draw, maintenance: string, shape: string): ScriptedFault[] {
+  const { random, nodes, failoverNs } = draw;
+  const node = random.pick(nodes);
+  const error = retarget(drawFault(random, { kind: 'disk', shape }, STYLE, draw), node);
+  const atNs = Math.ceil(BRIEF * failoverNs);
+  const isolation = { ...drawOn(draw, node, ['partition'], 0), forNs: atNs + FAILED_DISK_NS };
+  return [
+    { fault: { ...isolation, encloses: true, waitNs: 0 } },
+    { fault: { ...error, atNs, forNs: FAILED_DISK_NS, waitNs: 0, maintenance } },
+  ];
+}
+
+function drawOn(draw: Draw, node: NodeName, kinds: readonly FaultKind[], length: number): Fault {
+  const { random, nodes, failoverNs } = draw;
+  const shape = { kind: random.pick(kinds), shape: nodes.length === 1 ? 'all' : 'one' };
+  const fault = drawFault(random, shape, STYLE, draw);
+  return retarget({ ...fault, forNs: Math.ceil(length * failoverNs) }, node);
+}
+
+/** The next fault must find the node in its recovery. */
+function withoutRestartWait(fault: Fault): Fault {
+  return killsNodes(fault) ? { ...fault, awaitsRestart: false } : fault;
+}
+
+function planBulk({ scripts }: Draw, bytes: number): Pick<Fault, 'bulk'> {
+  return scripts?.valueBytes === undefined
+    ? {}
+    : { bulk: { bytes, valueBytes: scripts.valueBytes } };
+}

@@ -1,0 +1,39 @@
+/** Decides which maintenance operations of a target a run calls. */
+import { holdsUserData, isSimulated, ownsNodes } from '../../base/deployment-facts.ts';
+import { UserError } from '../../base/user-error.ts';
+import { type Fault, hasHandovers } from '../../nemesis/fault.ts';
+import { MAINTENANCE } from '../../nemesis/presets.ts';
+import type { NemesisWords } from './nemesis-words.ts';
+import type { PlanContext } from './plan-context.ts';
+import type { PlanRequest } from './plan-request.ts';
+
+/** Returns the maintenance operations that a run may call. */
+export function listMaintenance(context: PlanContext): string[] {
+  const isAllowed = !holdsUserData(context) && !isSimulated(context);
+  return isAllowed ? Object.keys(context.subject.target.maintenance ?? {}) : [];
+}
+
+/** Returns the operations that a run calls without being asked to. One may block the system, which `--max-outage` forbids. */
+export function listOwnMaintenance(request: PlanRequest, context: PlanContext): string[] {
+  return request.maxOutageS === undefined && ownsNodes(context) ? listMaintenance(context) : [];
+}
+
+/** Returns the maintenance operations that run in the background. */
+export function planBackgroundMaintenance(
+  request: PlanRequest,
+  context: PlanContext,
+  faults: readonly Fault[],
+): string[] {
+  const isUsual = request.nemesis === undefined || hasHandovers(faults);
+  return isUsual ? listOwnMaintenance(request, context) : [];
+}
+
+export function planMaintenance({ preset, others }: NemesisWords, context: PlanContext): string[] {
+  const isNamed = others.includes(MAINTENANCE);
+  const names = isNamed || preset === 'steps' ? listMaintenance(context) : [];
+  if (!isNamed || names.length > 0) return names;
+  throw new UserError(
+    `--nemesis ${MAINTENANCE} is not supported here: ${holdsUserData(context) ? 'hermes did not start the nodes' : `${context.system} declares no maintenance operations`}.`,
+    `Remove "${MAINTENANCE}".`,
+  );
+}
