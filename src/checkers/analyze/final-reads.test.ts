@@ -233,6 +233,17 @@ test.each(['set', 'set-full'])(
   },
 );
 
+test('set takes the only read of a Jepsen history as final, as Jepsen does', async () => {
+  const toEdn = (f: string, argument: string, result: string): string =>
+    `{:process 0, :type :invoke, :f :${f}, :value ${argument}}\n{:process 0, :type :ok, :f :${f}, :value ${result}}\n`;
+  const read = toEdn('read', 'nil', '#{}');
+  const text = toEdn('add', '1', '1') + read;
+  const request = { checkers: ['set'] };
+  expect(await checkText(text, { request })).toMatch(/^false\nlost/);
+  expect(await checkText(read + text, { request })).toMatch(/^unknown/);
+  expect(await checkText(text, { request: { checkers: ['set-full'] } })).toMatch(/^unknown/);
+});
+
 test('no number of unmarked reads replaces a last one that failed', async () => {
   const read: Operation = { process: 1, f: 'read', value: null, result: [] };
   const operations = [{ process: 0, ...add(1) }, ...Array<Operation>(60).fill(read)];

@@ -71,7 +71,9 @@ export async function prepareHistory(
     request: {
       ...request,
       consistencyModels: selectModels({ ...job, request }),
-      lastReadsFinal: assumeLastReadsFinal(names, reading),
+      lastReadsFinal:
+        assumeLastReadsFinal(names, reading) ??
+        (isJepsenSetTest(read, history, request) || undefined),
     },
     summary: read.hasHeader ? undefined : describeReading(checkName, names, reading.facts),
     notes: [
@@ -113,4 +115,20 @@ function normalizeValues(
   const canonical =
     mayBeAmbiguous || hasRareField ? unifyForms(history, true) : { history, notes: [] };
   return { ...canonical, split };
+}
+
+/** Jepsen's `set` checker is defined on adds that are followed by one final read, which its histories do not mark. */
+function isJepsenSetTest(
+  { external }: ReadHistory,
+  { events }: History,
+  { checkers }: CheckJob['request'],
+): boolean {
+  if (!external || checkers?.includes('set') !== true) return false;
+  const readKeys = new Set<unknown>();
+  return events.every(({ type, f, key }) => {
+    if (type !== 'invoke') return true;
+    if (readKeys.has(key)) return false;
+    if (f === 'read') readKeys.add(key);
+    return true;
+  });
 }
