@@ -240,7 +240,7 @@ async function onlyFileIn(directory: string): Promise<Located | undefined> {
   const command = `hermes check ${shellQuote(directory).replace(/\/$/, '')}/*${extname(only)}`;
   throw new UserError(
     `${directory} contains several files that may be histories: ${[only, ...others.slice(0, 3)].join(', ')}${ellipsis}.`,
-    `Specify one of them, or check all: ${command}\nIf each holds different clients of one run, add --join.`,
+    `Specify one of them, or check all: ${command}\nIf they hold the clients of one run, add --join.`,
   );
 }
 

@@ -97,6 +97,63 @@ test('joins files of different formats', async () => {
   expect(shown.events.map(({ process }) => process)).toContain('a.csv:0');
 });
 
+/** The start is no multiple of a second, so that a double cannot hold the times in nanoseconds. */
+const START_MS = 1_767_261_600_001;
+const UNIX_CLOCKS: Readonly<Record<string, (tick: number) => unknown>> = {
+  dates: (tick) => new Date(START_MS + tick).toISOString(),
+  seconds: (tick) => (START_MS + tick) / 1000,
+  milliseconds: (tick) => START_MS + tick,
+  microseconds: (tick) => (START_MS + tick) * 1000,
+  nanoseconds: (tick) => String(BigInt(START_MS + tick) * 1_000_000n),
+};
+
+test.each(Object.entries(UNIX_CLOCKS))('joins %s with any other Unix time', async (_, clock) => {
+  const writes = [0, 1, 2, 3, 4, 5].map((i): Call => ['write', i + 1, 11 * i, 11 * i + 3]);
+  // Each read begins as the next write ends, so it is stale only if it is delayed.
+  const createReads = (delay: number): Call[] =>
+    writes.slice(1).map(([, value, , end]) => ['read', value - 1, end + delay, end + 2]);
+  for (const other of Object.values(UNIX_CLOCKS))
+    for (const delay of [0, 1]) {
+      const { verdict } = await checkParts({
+        'a.csv': toTable(writes, clock),
+        'b.jsonl': rows(toEvents(createReads(delay), other)),
+      });
+      expect(verdict.valid === false).toBe(delay > 0);
+    }
+});
+
+test.each([0.3e9, 250e9])('keeps ticks of %d ns, which may resemble Unix times', async (tickNs) => {
+  const format = (calls: readonly Call[]): string => rows(toEvents(calls, (tick) => tick * tickNs));
+  const files = { 'a.jsonl': format(WRITER), 'b.jsonl': format(createReader(2)) };
+  expect((await checkParts(files)).verdict.valid).toBe(true);
+});
+
+test.each<[string, (tick: number) => unknown]>([
+  ['times of day', (tick) => toDate(tick).slice(11, -1)],
+  ['relative times', Number],
+])('does not join dates with %s', async (kind, clock) => {
+  const files = { 'a.csv': toTable(WRITER, toDate), 'b.csv': toTable(createReader(2), clock) };
+  await expect(checkParts(files)).rejects.toThrow(
+    `a.csv has dates or Unix times, but b.csv has ${kind}`,
+  );
+});
+
+test('does not guess the unit of times if another file states its own', async () => {
+  const files = {
+    'a.csv': toTable(WRITER).replace('start,end', 'start_ms,end_ms'),
+    'b.csv': toTable(createReader(2)),
+  };
+  await expect(checkParts(files)).rejects.toThrow('b.csv has relative times without a unit');
+});
+
+test('joins a file whose events all have the same date', async () => {
+  const files = {
+    'a.csv': toTable(WRITER, toDate),
+    'b.csv': toTable([['read', 1, 5, 5]], toDate),
+  };
+  expect((await checkParts(files)).verdict.valid).toBe(true);
+});
+
 test('lets operations of different files overlap at equal times', async () => {
   const { verdict } = await checkParts({
     'a.csv': toTable([...WRITER, ['write', 3, 9, 9]]),

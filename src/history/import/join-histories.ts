@@ -6,12 +6,16 @@ import type { ReadHistory } from '../history-parser.ts';
 import { type Row, pairByTime } from './rows/order-by-time.ts';
 import { inTimeOrder } from './rows/reorder.ts';
 import type { TxnStep } from './rows/row-record.ts';
-import { parseTimestamp } from './rows/timestamps.ts';
+import { parseTimestamp, unitInNanoseconds } from './rows/timestamps.ts';
 
 /** The history of one file. The names of the parts of a run differ. */
 export interface Part extends ReadHistory {
   readonly name: string;
 }
+
+/** A later time is taken as a Unix time. This one is in 2001. */
+const UNIX_TIME_MIN_NS = 10n ** 18n;
+const DAY_NS = 86_400n * 10n ** 9n;
 
 /** Merges the events by time, and modifies them in place. Throws a `UserError` if nothing orders the files. */
 export function joinHistories(parts: readonly Part[], chooseTies?: ChooseTies): ReadHistory {
@@ -53,38 +57,92 @@ export function shareClients(parts: readonly ReadHistory[]): boolean {
 }
 
 /** Throws a `UserError` unless the times of a file can be compared with those of other files. */
-export function rejectUnjoinable({ name, hasHeader, isTextForm, history }: Part): void {
+export function rejectUnjoinable({ name, hasHeader, isTextForm, history, clock }: Part): void {
   if (hasHeader || isTextForm === true) rejectJoin(`${name} is the history of a whole run`);
   const { events } = history;
   // Transactions without invocations are all concurrent, so they need no times.
-  if (events.length > 1 && events.at(-1)?.time === 0 && events[0]?.untimedClient === undefined)
+  if (events.length <= 1 || events[0]?.untimedClient !== undefined) return;
+  if (events.at(-1)?.time === 0 && (clock?.originNs ?? 0n) === 0n)
     rejectJoin(`${name} has no times`);
 }
 
-/** Converts the times to nanoseconds since the earliest origin, because each reader has chosen an origin and a unit. */
+/** Converts the times to nanoseconds since a common origin, because each reader has chosen an origin and a unit. */
 function alignClocks(parts: readonly Part[]): void {
   parts.forEach(rejectUnjoinable);
   const firstEvents = parts.flatMap(({ history }) => history.events[0] ?? []);
   if (new Set(firstEvents.map(({ untimedClient }) => untimedClient === undefined)).size > 1)
     rejectJoin('only some of them record invocations');
-  const origins = parts.flatMap(({ history, clock }) =>
-    history.events.length > 0 ? (clock?.originNs ?? 0n) : [],
-  );
-  const earliest = origins.reduce((a, b) => (a < b ? a : b), origins[0] ?? 0n);
+  const timed = parts.filter(({ history }) => history.events.length > 0);
+  const areUntimed = firstEvents[0]?.untimedClient !== undefined;
+  if (areUntimed) return timed.forEach((part) => setTimes(part, () => 0));
+  if (timed.every(isAbsolute)) alignAbsoluteTimes(timed);
+  else alignRelativeTimes(timed);
+}
+
+/** The files need not agree on the unit, because the magnitude of a Unix time shows it. */
+function alignAbsoluteTimes(parts: readonly Part[]): void {
+  const starts = parts.map((part) => toUnixNs(part, getStart(part)));
+  const earliest = starts.reduce((a, b) => (a < b ? a : b), starts[0] ?? 0n);
+  // Nanoseconds since the start of a run may resemble Unix times in several units, which are then years apart.
+  if (parts.every(hasBareNumbers) && starts.some((start) => start - earliest > DAY_NS))
+    return alignRelativeTimes(parts);
+  for (const part of parts) setTimes(part, (time) => Number(toUnixNs(part, time) - earliest));
+}
+
+function alignRelativeTimes(parts: readonly Part[]): void {
+  if (!parts.every(hasBareNumbers)) rejectMixedClocks(parts);
   // A file that starts at 2 has the same unit as one that starts at 2.5, although only the latter suggests seconds.
   const commonUnitNs = Math.max(...parts.map(({ clock }) => clock?.inferredUnitNs ?? 1));
-  const latestStart = Math.max(...firstEvents.map(({ time }) => time));
-  for (const { history, clock } of parts) {
-    const { originNs = 0n, inferredUnitNs, periodNs = 0 } = clock ?? {};
-    const scale = inferredUnitNs === 1 && originNs === 0n ? commonUnitNs : 1;
+  const latestStart = Math.max(...parts.map(getStart));
+  for (const part of parts) {
+    const { inferredUnitNs, periodNs = 0 } = part.clock ?? {};
+    const scale = inferredUnitNs === 1 ? commonUnitNs : 1;
     // A file that seems to start most of a day before another has started after midnight.
-    const hasWrapped = latestStart - (history.events[0]?.time ?? 0) > 0.75 * periodNs;
-    const offsetNs = Number(originNs - earliest) + (hasWrapped ? periodNs : 0);
-    for (const event of [...history.events, ...history.nemesis]) {
-      const time = 'untimedClient' in event ? 0 : event.time * scale + offsetNs;
-      Object.assign(event, { time });
-    }
+    const hasWrapped = latestStart - getStart(part) > 0.75 * periodNs;
+    setTimes(part, (time) => time * scale + (hasWrapped ? periodNs : 0));
   }
+}
+
+/** Times of different kinds have different origins, so nothing relates them. */
+function rejectMixedClocks(parts: readonly Part[]): void {
+  const kinds = [...Map.groupBy(parts, describeTimes)];
+  if (kinds.length > 1)
+    rejectJoin(kinds.map(([kind, [part]]) => `${part?.name} has ${kind}`).join(', but '));
+}
+
+function hasBareNumbers({ clock }: Part): boolean {
+  return clock?.inferredUnitNs !== undefined && clock.originNs === 0n;
+}
+
+function describeTimes(part: Part): string {
+  if (isAbsolute(part)) return 'dates or Unix times';
+  if ((part.clock?.periodNs ?? 0) > 0) return 'times of day';
+  return `relative times ${hasBareNumbers(part) ? 'without a unit' : 'with a unit'}`;
+}
+
+function isAbsolute(part: Part): boolean {
+  return (part.clock?.originNs ?? 0n) !== 0n || toUnixNs(part, getStart(part)) > UNIX_TIME_MIN_NS;
+}
+
+function toUnixNs(part: Part, time: number): bigint {
+  const { originNs = 0n, inferredUnitNs } = part.clock ?? {};
+  // The readers of events keep the unit of the file.
+  const start = { whole: originNs === 0n ? getStart(part) : originNs, rest: 0 };
+  const unitNs = inferredUnitNs === 1 ? unitInNanoseconds(undefined, start) : 1;
+  if (originNs !== 0n) return originNs * BigInt(unitNs) + BigInt(Math.round(time * unitNs));
+  // A double holds a Unix time only to a microsecond, and its rounding error would order events that have equal times.
+  return BigInt(Math.round((time * unitNs) / 1000)) * 1000n;
+}
+
+function getStart({ history }: Part): number {
+  return history.events[0]?.time ?? 0;
+}
+
+function setTimes({ history }: Part, convert: (time: number) => number): void {
+  const events = [...history.events, ...history.nemesis];
+  // The conversion may depend on the time of the first event, so no time changes until all are converted.
+  const times = events.map(({ time }) => convert(time));
+  events.forEach((event, i) => Object.assign(event, { time: times[i] }));
 }
 
 function qualifyClients({ name, history }: Part): void {
