@@ -32,7 +32,8 @@ export async function mayBeOneRun(paths: readonly string[], map?: ColumnMap): Pr
     if (text === '') continue;
     const head = { ...parseHistory(text, name, { map }), name };
     rejectUnjoinable(head);
-    if (!FIRST_INDEX.test(text)) continue;
+    // Early versions of Jepsen wrote no indices.
+    if (!FIRST_INDEX.test(text) && basename(name) !== 'history.edn') continue;
     indexed.push(head);
     if (shareClients(indexed)) return false;
   }

@@ -2,6 +2,7 @@
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { mayBeOneRun } from '../../history/join-files.ts';
 import { checkJob } from './check-job.ts';
 import type { CheckJob, CheckResult } from './check-types.ts';
 import { dir, rows } from './external.case.ts';
@@ -172,6 +173,19 @@ test('keeps apart the transactions of files that number them alike', async () =>
     return (await checkParts(files, { consistencyModels: ['serializable'] })).verdict.valid;
   };
   expect([await check('1'), await check('')]).toEqual([true, false]);
+});
+
+test.each([
+  ['history.edn', false],
+  ['client.edn', true],
+])('decides whether files named %s, without indices, may be one run', async (name, expected) => {
+  const lines = toEvents(WRITER).map(
+    ({ type, f, value, time }) =>
+      `{:process 0, :type :${type}, :f :${f}, :value ${value}, :time ${Number(time)}}`,
+  );
+  const paths = [1, 2].map(() => join(mkdtempSync(join(dir, 'run-')), name));
+  for (const path of paths) writeFileSync(path, lines.join('\n'));
+  expect(await mayBeOneRun(paths)).toBe(expected);
 });
 
 test('names the file and the line of an error', async () => {
