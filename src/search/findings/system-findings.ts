@@ -245,7 +245,7 @@ export const SYSTEM_FINDINGS: readonly Finding[] = [
     seen: 'a follower loses committed writes when its leader synchronizes it from a transaction log with a gap; not if synchronization from that log is disabled. This is probably ZOOKEEPER-2099',
     status: 'bug',
     anomaly: 'nonlinearizable',
-    scope: { systems: ['zookeeper'], anomalies: LOSSES, unfixedIn: '3.9.5', faults: OUTAGES },
+    scope: { systems: ['zookeeper'], anomalies: LOSSES, unfixedIn: '3.9.6', faults: OUTAGES },
     source: 'https://issues.apache.org/jira/browse/ZOOKEEPER-2099',
     run: `--target zookeeper ${LOG_GAP_FLAGS}`,
     holds: `--target zookeeper --arg=-Dzookeeper.snapshotSizeFactor=-1 ${LOG_GAP_FLAGS}`,
