@@ -1,4 +1,6 @@
 /** The published bugs of released versions, and the failures by which the benchmark recognizes them. */
+import { hasHoleInCommittedLog } from './zookeeper-hole.ts';
+
 export interface ReleasedBug {
   readonly name: string;
   readonly target: string;
@@ -8,11 +10,12 @@ export interface ReleasedBug {
   readonly fixedIn: readonly string[];
   /** Matches the signature of an anomaly, or the reason of an unknown verdict. */
   readonly signature: RegExp;
-  /** Matches a node's log, if other bugs have the same signature. */
-  readonly log?: RegExp;
+  /** Examines the log of each node, if other bugs have the same signature. */
+  readonly isInLogs?: (logs: ReadonlyMap<string, string>) => boolean;
 }
 
 const ZOOKEEPER_LOSS = /^(?:divergent|nonlinearizable|lost)/;
+const BROKEN_RECORD = /invalid contrecord length|there is no contrecord flag/;
 
 export const RELEASED_BUGS: readonly ReleasedBug[] = [
   {
@@ -22,8 +25,7 @@ export const RELEASED_BUGS: readonly ReleasedBug[] = [
     faulty: '3.9.3',
     fixedIn: ['3.9.4'],
     signature: ZOOKEEPER_LOSS,
-    // A follower also logs this for the first transaction of an epoch, and for the first one after its start.
-    log: /Got zxid 0x\w+(?<!00000001) expected 0x\w{9}/,
+    isInLogs: hasHoleInCommittedLog,
   },
   {
     // A member does not start again after a crash during the installation of a snapshot.
@@ -48,7 +50,7 @@ export const RELEASED_BUGS: readonly ReleasedBug[] = [
     faulty: '13.3',
     fixedIn: ['13.5'],
     signature: /^not-(?:recovered|served)$/,
-    log: /invalid contrecord length|there is no contrecord flag/,
+    isInLogs: (logs) => logs.values().some((log) => BROKEN_RECORD.test(log)),
   },
   {
     name: 'nats-lost-update',

@@ -1,6 +1,6 @@
 /** Searches one release for its bugs, with a hunt or with plain runs, and lists the failures. */
 import { globSync, readFileSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { getSignature } from '../../src/checkers/signature.ts';
 import type { Results } from '../../src/runner/run/results.ts';
 import type { FailureGroup, HuntResult } from '../../src/search/hunt/hunt-result.ts';
@@ -34,11 +34,18 @@ export interface SearchResult {
   readonly leaderChangeRate: number;
 }
 
-function isShownBy({ signature, log }: ReleasedBug, failure: Failure): boolean {
-  if (!signature.test(failure.signature)) return false;
-  if (log === undefined) return true;
-  const files = globSync('nodes/*.log', { cwd: failure.dir });
-  return files.some((file) => log.test(readFileSync(join(failure.dir, file), 'latin1')));
+/** A log that quotes large values may not fit into a string. */
+const MAX_LOG_BYTES = 2 ** 27;
+
+function isShownBy({ signature, isInLogs }: ReleasedBug, failure: Failure): boolean {
+  return signature.test(failure.signature) && (isInLogs?.(readLogs(failure.dir)) ?? true);
+}
+
+function readLogs(dir: string): Map<string, string> {
+  const files = globSync(join(dir, 'nodes/*.log'));
+  const readEnd = (file: string): string =>
+    readFileSync(file).subarray(-MAX_LOG_BYTES).toString('latin1');
+  return new Map(files.map((file) => [basename(file, '.log'), readEnd(file)]));
 }
 
 function listOthers(failures: readonly Failure[], bugs: readonly ReleasedBug[]): Failure[] {
