@@ -235,6 +235,8 @@ function program({ name, places = [], password = '' }: NodeInfo, synchronous: bo
     max_connections: 50,
     shared_buffers: '32MB',
     wal_retrieve_retry_interval: '200ms',
+    // Each conflict would otherwise log its statement, which with large values adds a gigabyte per minute.
+    log_min_error_statement: 'panic',
     ...(synchronous &&
       isPrimary &&
       places.length > 1 && {
