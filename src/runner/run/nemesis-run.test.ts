@@ -285,6 +285,16 @@ test('an enclosing fault lasts until the enclosed ones are healed, however late 
   ]);
 });
 
+test('an enclosed fault does not wait for the enclosing one after a suspension', () => {
+  const faults = script({ forNs: 4e9, encloses: true }, { atNs: 3e9 }, { atNs: 6e9 });
+  const { run, system, untilIdle } = createFixture(0, ...faults);
+  run.start();
+  run.suspend()();
+  system.at(60e9, () => run.onLoadDone());
+  untilIdle();
+  expect(run.records.map(({ startNs = 0 }) => Math.round(startNs / 1e9))).toEqual([1, 3, 6]);
+});
+
 test('an enclosing fault is healed if the load ends before the enclosed ones', () => {
   const faults = script({ forNs: 4e9, encloses: true }, { atNs: 3e9 }, { atNs: 6e9 });
   const { run, system, events, untilIdle } = createFixture(0, ...faults);

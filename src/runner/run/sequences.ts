@@ -16,7 +16,7 @@ interface Sequence {
   next: number;
 }
 
-function encloses({ fault: outer }: FaultState, { fault: inner }: FaultState): boolean {
+export function encloses({ fault: outer }: FaultState, { fault: inner }: FaultState): boolean {
   const isDuring = inner.atNs > outer.atNs && inner.atNs < outer.atNs + outer.forNs;
   return outer.encloses === true && inner.sequence === outer.sequence && isDuring;
 }

@@ -54,5 +54,5 @@ export interface ConditionContext {
   at(ns: number, fn: () => void): void;
   isStopped(): boolean;
   /** Returns whether the executor would postpone a fault that started now. */
-  mustPostpone(): boolean;
+  mustPostpone(entry: FaultState): boolean;
 }

@@ -28,7 +28,7 @@ export function createStartCondition(
 ): Condition {
   const { atStep, maintenance, episode, accompanies, whileLagging } = entry.fault;
   const isOver = (): boolean => run.isStopped() || entry.state !== 'planned';
-  const state = { isOver, isPostponed: run.mustPostpone };
+  const state = { isOver, isPostponed: (): boolean => run.mustPostpone(entry) };
   const beginAtStep = (): void => {
     if (entry.step !== undefined) begin('step');
     else if (whileLagging) run.skip(entry);
