@@ -43,7 +43,7 @@ export interface FindingScope {
   /** The modes. A plan does not name a default mode that promises linearizability, so that one is called `default`. */
   readonly modes?: readonly string[];
   readonly workloads?: readonly string[];
-  /** The kinds of faults, of which the run must have one. */
+  /** The faults, of which the run must have one. Each is a kind, or a kind with a shape as in `disk:torn`. */
   readonly faults?: readonly string[];
   /** Whether the finding is ruled out for a run that is known to have had no failover. */
   readonly needsFailover?: true;
@@ -62,8 +62,8 @@ export const LOSSES: readonly string[] = [
 /** The kinds of faults that usually cause a failover. */
 export const OUTAGES: readonly string[] = ['partition', 'pause', 'kill', 'restart', 'power'];
 
-/** The kinds of faults that discard data that a node has not synced. */
-export const POWER_LOSSES: readonly string[] = ['power', 'disk'];
+/** The faults that discard data that a node has not synced. */
+export const POWER_LOSSES: readonly string[] = ['power', 'disk:lose-unsynced', 'disk:torn'];
 
 /** The part of a verdict that `fuzz`, `replay` and `explore` have in common. */
 export interface FindingVerdict {

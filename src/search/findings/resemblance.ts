@@ -1,6 +1,7 @@
 /** Selects the findings that a failure resembles. A resemblance is only a hint, so it never affects a verdict. */
 import type { Anomaly } from '../../checkers/verdict.ts';
 import type { NarrowedPlan } from '../../runner/plan/caveat.ts';
+import type { Fault } from '../../nemesis/fault.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { FindingScope, KnownAnomaly } from './finding.ts';
 import { SYSTEM_FINDINGS, UNREPRODUCED_BUGS } from './system-findings.ts';
@@ -65,8 +66,12 @@ function isInScope(plan: NarrowedPlan, scope: FindingScope): boolean {
     isAffected(scope, build?.version) &&
     (modes === undefined || modes.includes(mode?.name ?? 'default')) &&
     (workloads === undefined || workloads.includes(workload.name)) &&
-    (faults === undefined || plan.faults.some(({ kind }) => faults.includes(kind))) &&
+    (faults === undefined || plan.faults.some((fault) => isAmong(fault, faults))) &&
     !(scope.needsFailover && plan.noFailover) &&
     args.join(' ').replaceAll('_', '-').includes(setting)
   );
+}
+
+function isAmong({ kind, shape }: Fault, names: readonly string[]): boolean {
+  return names.includes(kind) || names.includes(`${kind}:${shape}`);
 }
