@@ -136,6 +136,11 @@ export interface Target<V = Value> {
     key: number,
     signal: AbortSignal,
   ): Promise<Peek<V> | Pick<Peek<V>, 'value'>>;
+  /**
+   * Whether the keys are replicated independently, as with shards or a quorum for each key, so that a node may show a
+   * write although it lacks an earlier one of another key. The replicas are then compared only at the end of a run.
+   */
+  readonly independentKeys?: boolean;
   /** Lets the target run a user's SQL file as its workload. */
   readonly sql?: SqlAccess<NodeInfo> | undefined;
   /** The operations that change the membership at run time. Omit it if the membership is fixed. */

@@ -61,6 +61,7 @@ export const TARGET_MEMBERS: Members<Target> = {
   failoverCaveat: 'object?',
   leaderOnly: 'boolean?',
   dynamicQuorum: 'boolean?',
+  independentKeys: 'boolean?',
   detectDynamicQuorum: 'function?',
   detectFailoverMs: 'function?',
   ports: 'strings?',

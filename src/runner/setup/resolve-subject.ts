@@ -51,6 +51,7 @@ export function wrapTarget(loaded: Loaded<Target>, request: PlanRequest): Subjec
     module,
     modes: target.modes ?? [],
     isolatesRuns: target.isolatesRuns ?? module === undefined,
+    independentKeys: target.independentKeys === true,
     findBuild: (runtime) => runtime.findBuild(target, request.bin),
     warnings: (plan) => [...warnings, ...(target.warnings?.(plan.workload) ?? [])],
     createTarget: (plan, { workload }) =>

@@ -1,4 +1,7 @@
-import { expect, test } from 'vitest';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
 import { prepareTest } from '../../extensions/extensions.ts';
 
 test('--client with --address assumes nothing about the nodes', async () => {
@@ -7,6 +10,15 @@ test('--client with --address assumes nothing about the nodes', async () => {
     system: 'external',
     subject: expect.not.objectContaining({ protocol: expect.anything() }),
   });
+});
+
+test('a target declares that its keys are replicated independently', async () => {
+  const file = join(await mkdtemp(join(tmpdir(), 'hermes-')), 'sharded.mjs');
+  onTestFinished(() => rm(dirname(file), { recursive: true }));
+  const members = "name: 'sharded', operations: ['read', 'write'], ready() {}, connect() {}";
+  await writeFile(file, `export default { ${members}, independentKeys: true };`);
+  const { context } = await prepareTest({ system: file, address: '127.0.0.1:1' });
+  expect(context.subject.independentKeys).toBe(true);
 });
 
 test('rejects a URL for a built-in client without printing its password', async () => {
