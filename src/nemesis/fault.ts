@@ -58,6 +58,8 @@ export interface Fault extends FaultFields {
   readonly handover?: Handover;
   /** The episode to which the fault belongs. The episodes follow the handovers, and unless a fault has another trigger, it waits for a busy system. */
   readonly episode?: Episode;
+  /** The repetition of a recipe to which the fault belongs, if the replicas are compared after each one as after an episode. */
+  readonly repetition?: number;
   /** The time between the last handover and this fault, if it is the first of the episodes. The default is 0. */
   readonly afterHandoversNs?: number;
   /** If set, the fault keeps its planned distance from the start of the previous one in its sequence, and ends with it at the latest. */

@@ -99,6 +99,12 @@ test('a difference that persists without faults is recorded, while the load cont
   expect(meanwhile.length).toBeGreaterThan(90);
 });
 
+test('the replicas are compared after each repetition of a recipe', async () => {
+  const faults = KILLS.map(({ episode: _, ...fault }) => ({ ...fault, repetition: fault.id }));
+  const { anomalies } = await run(losesUntil(10 * SECOND), { ...PLAN, faults });
+  expect(anomalies).toMatchObject([{ type: 'divergent', detail: { episode: 1 } }]);
+});
+
 test('a difference that ends before the deadline does not count', async () => {
   const { anomalies, faults } = await run(losesUntil(4.5 * SECOND));
   expect(anomalies).toEqual([]);

@@ -56,18 +56,20 @@ export class EpisodeComparison {
 
   constructor(run: ComparedRun) {
     this.#run = { ...run, system: skipStoppingNodes(run) };
-    for (const { episode, accompanies, id } of run.plan.faults)
-      if (episode !== undefined && !accompanies) this.#lastFaults.set(episode.number, id);
+    for (const fault of run.plan.faults) {
+      const number = findEpisode(fault);
+      if (number !== undefined && !fault.accompanies) this.#lastFaults.set(number, fault.id);
+    }
   }
 
   /** Called when a fault has been healed on `nodes`, or has been left out. */
-  onHealed({ id, episode }: Fault, nodes: readonly NodeName[]): void {
-    if (episode === undefined || this.#hasDiverged) return;
-    const { number } = episode;
-    if (this.#lastFaults.get(number) === id) this.#ending.add(number);
+  onHealed(healed: Fault, nodes: readonly NodeName[]): void {
+    const number = findEpisode(healed);
+    if (number === undefined || this.#hasDiverged) return;
+    if (this.#lastFaults.get(number) === healed.id) this.#ending.add(number);
     const isActive = this.#run
       .listActiveFaults()
-      .some(({ fault }) => fault.episode?.number === number);
+      .some(({ fault }) => findEpisode(fault) === number);
     if (isActive || !this.#ending.delete(number)) return;
     this.#due = { episode: number, nodes };
     if (!this.#isComparing) void this.#compareWhileDue();
@@ -147,6 +149,10 @@ export class EpisodeComparison {
     }
     return true;
   }
+}
+
+function findEpisode({ episode, repetition }: Fault): number | undefined {
+  return episode?.number ?? repetition;
 }
 
 /**

@@ -40,6 +40,15 @@ test('checks the recovery after each fault, so that a repetition cannot repair t
   expect(new Set(checks)).toEqual(new Set([true]));
 });
 
+test('numbers the repetitions of a consistency failure, so that the replicas are compared after each', () => {
+  const listNumbers = (changes: Partial<Recipe>): unknown[] =>
+    planTrial(toRecipe(parseFaults('kill:one n2', 'power:one n2'), changes), 1)
+      .faults.slice(0, 4)
+      .map(({ repetition }) => repetition);
+  expect(listNumbers({ symptom: 'consistency' })).toEqual([1, 1, 2, 2]);
+  expect(new Set(listNumbers({ symptom: 'crash' }))).toEqual(new Set([undefined]));
+});
+
 test('moves the links of a partition with its node', () => {
   for (const { nodes, links } of planTrial(toRecipe(parseFaults('partition:one n1')), 1).faults)
     expect(links.filter((link) => link.includes(nodes[0] ?? ''))).toHaveLength(4);

@@ -40,7 +40,10 @@ export function planTrial(recipe: Recipe, seed: number): Plan {
     .map((step, i) => ({ ...toFault(step), atNs: 0, forNs: endNs, sequence: 2 + i }));
   for (let turn = 0, atNs = OPENING_NS; atNs < endNs; turn++) {
     const repetition = layOut(recipe, atNs, source);
-    faults.push(...repetition.faults.map((fault) => rotate(fault, peers, turn)));
+    // The next repetition may repair a replica before the comparison at the end of the trial.
+    const compared = recipe.symptom === 'consistency' && { repetition: turn + 1 };
+    for (const fault of repetition.faults)
+      faults.push({ ...rotate(fault, peers, turn), ...compared });
     atNs = repetition.endNs;
   }
   const numbered = numberFaults(faults.filter(({ atNs }) => atNs < endNs));
@@ -115,7 +118,7 @@ function layOut(
 /** A repetition neither preempts the previous one nor leaves a restart unfinished. */
 function toFault(step: Step, isFirst = true, isLast = true): Fault {
   const { healNs: _, role: __, isBackground: ___, isAdded: ____, ...rest } = step;
-  const { episode: _____, preemptsAfterNs, awaitsRestart, ...fault } = rest;
+  const { episode: _____, repetition: ______, preemptsAfterNs, awaitsRestart, ...fault } = rest;
   return {
     ...fault,
     ...(isFirst && fault.atStep && { atStep: onRunningNode(fault.atStep) }),
