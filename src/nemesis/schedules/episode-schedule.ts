@@ -82,7 +82,12 @@ export function buildEpisodes(random: Random, plan: EpisodePlan, options: Episod
     (shapes, i) => {
       const own = { ...plan, required, inserted: i === 0 ? plan.inserted : [] };
       const source = random.split(`sequence ${i}`);
-      const scripts = listScripts(random.split('scripts'), i === 0 ? choices : [], options);
+      const scripts = listScripts(
+        random.split('scripts'),
+        i === 0 ? choices : [],
+        plan.isLimited,
+        options,
+      );
       const episodes = drawEpisodes(source, shapes, scripts, own, options);
       const aimed = services && aimAtGroups(source, listDrawn(episodes), services, endpoints);
       const moved = episodes.map((episode) =>

@@ -23,7 +23,7 @@ export interface ScriptedFault {
 
 export interface Script {
   readonly name: string;
-  /** The first draw is the variant that a short run needs most. */
+  /** Each variant is drawn once before any repeats. */
   draw(): ScriptedFault[];
 }
 
@@ -65,6 +65,7 @@ const CRASH_BYTES = 16e6;
 export function listScripts(
   random: Random,
   choices: readonly FaultChoice[],
+  isLimited: boolean,
   options: EpisodeOptions,
 ): Script[] {
   const { scripts, nodes, maintenance } = options;
@@ -88,12 +89,14 @@ export function listScripts(
     allowsShape(choices, { kind: 'disk', shape: error }),
   );
   const mayFail = isReplicated && select('partition').length > 0 && errors.length > 0;
+  // A run that fills a time limit has the time for further attempts.
+  const crashSteps = isLimited ? [NEW_FILE, undefined, NEW_FILE] : [NEW_FILE];
   const catchUps = cycle(CATCH_UP, isReplicated ? random.shuffle(listVariants(draw)) : [], (each) =>
     drawCatchUp(draw, each),
   );
   return [
-    ...cycle('crash under large values', mayCrash ? [NEW_FILE, undefined] : [], (step) =>
-      drawBulkCrash(draw, step),
+    ...cycle('crash under large values', mayCrash ? [crashSteps] : [], (steps) =>
+      steps.map((step, i) => drawBulkCrash(draw, step, i)),
     ),
     ...catchUps,
     ...cycle('disk error in maintenance', mayFail ? random.shuffle(maintenance) : [], (name) =>
@@ -198,15 +201,17 @@ function drawEvents(
 }
 
 /** Large values make the leader fill its segments, so that a crash may find a record that spans two of them. */
-function drawBulkCrash(draw: Draw, step: string | undefined): ScriptedFault[] {
-  const { random, nodes, fixedLeader, scripts } = draw;
+function drawBulkCrash(draw: Draw, step: string | undefined, turn: number): ScriptedFault {
+  const { random, nodes, fixedLeader, scripts, failoverNs } = draw;
   const node = fixedLeader ? (nodes[0] as NodeName) : random.pick(nodes);
   const fault = {
     ...drawOn(draw, node, ['kill'], BRIEF),
     ...planBulk(draw, CRASH_BYTES),
+    atNs: turn * Math.ceil(BRIEF * failoverNs),
+    recoveryNs: WAIT_FAILOVERS * failoverNs,
     ...(scripts?.seesSteps && { atStep: given({ step, stallMs: STALL_MS }) }),
   };
-  return [{ fault, seeksLeader: true }];
+  return { fault, seeksLeader: true };
 }
 
 /**

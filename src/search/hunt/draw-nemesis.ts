@@ -34,9 +34,9 @@ export const REPEATED_CRASHES: Words = ['combined', 'kill', 'power', 'disk:slow'
  * has catch-ups from a snapshot, the second disk errors in a maintenance operation, and the third two lagging followers.
  */
 export const SCRIPTED: readonly Words[] = [
-  ['kill', 'restart', 'power:minority'],
+  ['kill:one', 'restart', 'power:minority'],
   ['partition:one', 'disk:[full,eio]'],
-  ['partition:one', 'kill'],
+  ['partition:one', 'kill:one'],
 ];
 export const PLAIN_KINDS: Words = ['partition', 'kill', 'pause'];
 /** The presets that have episodes and no handovers. */
