@@ -12,6 +12,7 @@ import { start } from '../src/cli/start.case.ts';
 
 const dir = testDirectory();
 
+/** A failover of Redis may lose acknowledged writes, so its runs have none. */
 const RUNS: Readonly<Record<string, string>> = {
   etcd: '--workload watch --mix put=1 --ops 300 --nemesis kill:one --time-limit 6',
   postgres: '--workload list-append --nemesis kill:one --time-limit 6',
@@ -19,8 +20,8 @@ const RUNS: Readonly<Record<string, string>> = {
   galera: '--workload register --ops 300 --nemesis none --time-limit 6',
   mongodb: '--workload list-append --ops 500 --nemesis kill:one --time-limit 6',
   zookeeper: '--workload register --ops 300 --nemesis kill:one --time-limit 6',
-  redis: '--workload rmw --ops 500 --nemesis pause:one --time-limit 6',
-  valkey: '--workload rmw --ops 500 --nemesis pause:one --time-limit 6',
+  redis: '--mode no-failover --workload rmw --ops 500 --nemesis pause:one --time-limit 6',
+  valkey: '--mode no-failover --workload rmw --ops 500 --nemesis pause:one --time-limit 6',
   nats: '--workload log --ops 200 --nemesis none --value-size 100',
 };
 

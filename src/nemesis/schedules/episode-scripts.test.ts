@@ -35,7 +35,7 @@ describe('a plain run', () => {
       const defaultsId = plan.faults.find(restoresDefaults)?.id ?? Infinity;
       expect(scripts.flat().filter(({ id }) => id > defaultsId)).toEqual([]);
       expect(listKinds(plan.faults)).toEqual(expect.arrayContaining(['restart', 'disk', 'power']));
-      expect(plan.owedFaults).toContainEqual({ kind: 'power', origin: 'default' });
+      expect(plan.owedFaults?.map(({ kind }) => kind).join()).not.toMatch(/disk|power|restart/);
     }
   });
 
@@ -63,11 +63,10 @@ describe('a plain run', () => {
     expect(plans.map(({ caveat }) => caveat).filter(Boolean)).toEqual([]);
   });
 
-  test('without FUSE lists its disk faults as not tested, and does not owe them', async () => {
+  test('without FUSE lists its disk faults as not tested', async () => {
     const capabilities = { ...SUPPORTED, disk: 'no FUSE', power: 'no FUSE' };
     const plan = await planOne(ETCD, undefined, { capabilities });
     expect(plan.faults.filter(({ atStep }) => atStep)).toEqual([]);
-    expect(plan.owedFaults?.map(({ kind }) => kind).join()).not.toMatch(/disk|power/);
     const context = { runtime: 'process', capabilities, subject: { target: {} }, modes: [] };
     expect(listUntestedFaults(plan, [], context as never)).toContain('disk and power (no FUSE)');
   });

@@ -37,16 +37,11 @@ function createContext(runtime = 'process', members: Partial<Target> = {}): Plan
 test('unsupported default faults are listed, and only the partition is owed', () => {
   const { skipped, owedFaults = [] } = makePlan({}, 1, createContext());
   expect(skipped).toEqual(['partition', 'disconnect'].map((kind) => ({ kind, reason: REASON })));
-  expect(
-    findMissingFaults(
-      owedFaults,
-      ['kill', 'restart'].map((kind) => ({ kind, bitten: true })),
-    ),
-  ).toMatchObject([
+  expect(findMissingFaults(owedFaults, [{ kind: 'kill', bitten: true }])).toMatchObject([
     { level: 'default', problem: 'no partition could be injected', remedy: REASON },
     { level: 'default', problem: 'pause never took effect' },
   ]);
-  const faults = ['kill', 'pause', 'restart'].map((kind) => ({ kind, bitten: true }));
+  const faults = ['kill', 'pause'].map((kind) => ({ kind, bitten: true }));
   const run = { valid: true, owedFaults, faults } as never;
   expect(combineRuns([run, run], true)).toEqual({ valid: true, toothless: ['partition'] });
 });

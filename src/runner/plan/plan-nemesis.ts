@@ -138,13 +138,14 @@ function listOwed(
   const certain = faults.filter(
     ({ accompanies, episode, deadlineNs }) => (!accompanies && !episode) || !deadlineNs,
   );
-  const added = certain.filter(
-    ({ kind, episode }) => episode && !usable.some((each) => each.kind === kind),
+  // The disk faults that a plain run adds have no effect on a system that keeps its files elsewhere, and are then listed as not tested.
+  const owed = certain.filter(
+    ({ kind, episode }) =>
+      !episode || kind === 'member' || usable.some((each) => each.kind === kind),
   );
   const all = [
     ...named.map(({ kind }): OwedFault => ({ kind, origin: 'named' })),
-    ...oweKinds(added, 'default'),
-    ...oweKinds(certain, words === undefined ? 'default' : 'drawn'),
+    ...oweKinds(owed, words === undefined ? 'default' : 'drawn'),
     ...wanted.map(({ kind }): OwedFault => ({ kind, origin: 'default' })),
   ];
   return all.filter((each) => each === all.find(({ kind }) => kind === each.kind));

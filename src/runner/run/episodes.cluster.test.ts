@@ -37,7 +37,11 @@ test(
     );
     expect(summary).toMatch(/compact in the background, completed \d\d+ times/);
     expect(summary).toContain('(from the seed), and the defaults after');
-    expect(results.untested?.join()).not.toMatch(/episode|leader|default settings|compact/);
+    expect(results.untested?.join()).not.toMatch(/leader|default settings|compact|catch-up/);
+    // The store keeps its files outside the data directories.
+    expect(results.untested?.filter((each) => each.includes('episode'))).toEqual([
+      'disk and power in an episode (it had no effect)',
+    ]);
     // The trial restart precedes the load.
     expect(settings).toEqual(['knob', 'defaults', 'knob', 'defaults']);
     for (const { startedBy, endedBy } of results.faults)
