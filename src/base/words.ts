@@ -54,6 +54,10 @@ bank, wrong-total, wrong-accounts, negative-balance
 The checker for transfers between accounts. Every read of all accounts must return the same accounts (otherwise wrong-accounts) and the same total (wrong-total), and no balance may be negative (negative-balance).
 hermes check --checker bank --total-amount 100 history.edn
 
+bounds
+A check of counters that needs no search. Each read must lie between the least and the greatest value that the adds and the earlier reads allow, whichever of the indeterminate adds took effect.
+checker      9 ms, bounds 1 key
+
 bridge, majorities-ring, one-way, links
 Shapes of a partition. A bridge splits the nodes into two groups, with one node that reaches both, and majorities-ring lets each node reach a different majority. With one-way, the messages from some nodes are dropped, but not those sent to them. With links, only some pairs of nodes are cut.
 hermes fuzz --nemesis 'partition:[bridge,one-way]'
