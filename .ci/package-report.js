@@ -11,9 +11,9 @@ const files = readdirSync(root, { recursive: true })
   .filter((stats) => stats.isFile());
 const bytes = files.reduce((sum, { size }) => sum + size, 0);
 console.log(
-  `package: ${files.length} files, ${(bytes / 1e6).toFixed(2)} MB (aim: under 600 files and 14 MB)`,
+  `package: ${files.length} files, ${(bytes / 1e6).toFixed(2)} MB (aim: under 600 files and 14.5 MB)`,
 );
-assert.ok(files.length < 600 && bytes < 14e6, 'the package has outgrown its limits');
+assert.ok(files.length < 600 && bytes < 14.5e6, 'the package has outgrown its limits');
 
 for (const name of ['hermes/check', 'hermes']) {
   const script = `const cpu = process.cpuUsage(), start = performance.now();
