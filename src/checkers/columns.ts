@@ -230,5 +230,11 @@ function addition(value: Value, ok: Call['end']): RegisterOp | Inapplicable {
   if (typeof value !== 'number') return { unsupported: 'an add with a non-numeric argument' };
   if (ok === undefined) return { unsupported: 'an indeterminate add mixed with other writes' };
   if (typeof ok.result !== 'number') return { unsupported: 'an add with a non-numeric result' };
+  if (!isExactSum(value, ok.result)) return { unsupported: 'an add whose sum may be rounded' };
   return { f: CAS, operand: ok.result - value, newValue: ok.result };
+}
+
+/** Returns whether subtraction recovers the value that an add found, which rounding prevents in `5.2 - 0.2`. */
+export function isExactSum(delta: number, sum: number): boolean {
+  return Number.isSafeInteger(delta) && Number.isSafeInteger(sum);
 }

@@ -107,3 +107,14 @@ test('leaves fractions to the search, because their sum depends on their order',
   };
   expect([1, 0.1, 2 ** 45].map(isAccepted)).toEqual([true, false, false]);
 });
+
+test.each([0.1, 0.2, 2 ** 52 + 1])('accepts the rounded sums of adds of %d', (value) => {
+  let result = 2;
+  const events = Array.from({ length: 4 }, () => [
+    { type: 'invoke' as const },
+    { type: 'ok' as const, result: (result += value) },
+  ])
+    .flat()
+    .map((event, index) => ({ ...event, process: 0, f: 'add', value, index, time: index }));
+  expect(check(events).valid).toBe(true);
+});

@@ -1,7 +1,7 @@
 /** Analyzes counters, meaning keys on which every writer adds the same increment. */
 import type { Value } from '../../base/operation.ts';
 import type { Call } from '../calls.ts';
-import type { Inapplicable } from '../columns.ts';
+import { type Inapplicable, isExactSum } from '../columns.ts';
 import {
   PLACED,
   type Positions,
@@ -25,6 +25,8 @@ export function counterPositions(
     return { unsupported: 'the initial value of the counter is not a number' };
   const increment = commonIncrement(calls);
   if (typeof increment !== 'number') return increment;
+  if (!isExactSum(increment, start) || !isExactSum(increment, start + increment * calls.length))
+    return { unsupported: 'the sums may be rounded' };
   const positions = emptyPositions(calls.length);
   for (let row = 0; row < calls.length; row++) {
     const call = calls[row] as Call;

@@ -11,6 +11,7 @@
 import type { Value } from '../../base/operation.ts';
 import { minusOnes } from '../../base/int-list.ts';
 import { type Call, asIndeterminate, isDefinite, isIndeterminate, valueId } from '../calls.ts';
+import { isExactSum } from '../columns.ts';
 import { ValueIndex } from '../value-index.ts';
 
 /** A marker for an operation that requires or writes one of several values, or an unknown value. */
@@ -101,7 +102,11 @@ export function replacedValues({ invoke, end }: Call): readonly [Value, Value] |
   const result = end?.type === 'ok' ? end.result : undefined;
   if (invoke.f === 'cas') return invoke.value as unknown as readonly [Value, Value];
   if (invoke.f === 'getset' && result !== undefined) return [result, invoke.value];
-  if (invoke.f === 'add' && typeof result === 'number')
+  if (
+    invoke.f === 'add' &&
+    typeof result === 'number' &&
+    isExactSum(invoke.value as number, result)
+  )
     return [result - (invoke.value as number), result];
   return undefined;
 }
