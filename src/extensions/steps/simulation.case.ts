@@ -121,7 +121,13 @@ export class Simulation implements Clock {
     const reply = apply();
     link.inTransaction = shape === 'BEGIN' || (link.inTransaction && shape !== 'COMMIT');
     const conflict = reply === 'deadlock' && { isConflict: true as const };
-    step.replies.push({ text: reply ?? 'nil', isEmpty: reply === undefined, ...conflict });
+    const opaque = reply === '9 bytes' && { isUndelimited: true };
+    step.replies.push({
+      text: reply ?? 'nil',
+      isEmpty: reply === undefined,
+      ...conflict,
+      ...opaque,
+    });
     step.unanswered = 0;
     step.isDurable = request.kind !== 'read' && !link.inTransaction;
     this.tracer.onReply(step, Buffer.from(reply ?? ''));

@@ -30,7 +30,13 @@ import type { SharedSession } from '../../test-file/shared-session.ts';
 import type { Baselines } from './baselines.ts';
 import { findInterleaving } from './interleaving.ts';
 import { hasFailure, type Performed } from './performed.ts';
-import { type AttributedStep, type Call, createCall, hasConflict, hasResponse } from './call.ts';
+import {
+  type AttributedStep,
+  type Call,
+  createCall,
+  hasResponse,
+  mayHaveConflict,
+} from './call.ts';
 import type { Callers } from './callers.ts';
 
 /** What all attempts of a run share. */
@@ -156,7 +162,7 @@ export class Attempt implements Performed {
 
   /** Holds the first call at its step while the second one runs. */
   async #interleave(schedule: Schedule): Promise<void> {
-    const { clock, baselines } = this.#context;
+    const { clock, baselines, tracer } = this.#context;
     const baseline = baselines.get(schedule.second.action);
     const holdMs = MAX_HOLD_MS + HELD_DURATIONS * Math.ceil(baseline.longMs);
     const stallMs = schedule.kind === 'stall' ? this.#context.stallMs : 0;
@@ -178,7 +184,9 @@ export class Attempt implements Performed {
     this.#resume(second);
     await this.#finish(first, second);
     const isRace = schedule.kind === 'race';
-    this.isConflictFree = isRace && !hasTimedOut && !hasConflict(first) && !hasConflict(second);
+    const isVisible = tracer.links.values().every(({ isEncrypted }) => !isEncrypted);
+    this.isConflictFree =
+      isRace && isVisible && !hasTimedOut && ![first, second].some(mayHaveConflict);
     // A stall may outlast the lock of a session, and another action may not take that lock.
     const { action } = schedule.first;
     const isEvidence = isRace && schedule.second.action === action;

@@ -60,6 +60,10 @@ export function hasResponse({ outcome }: Pick<Call, 'outcome'>): boolean {
   );
 }
 
-export function hasConflict({ steps }: Call): boolean {
-  return steps.some(({ step }) => step.replies.some(({ isConflict }) => isConflict));
+/** The relay does not decode an undelimited reply, such as one in an unknown protocol, so that may report a conflict too. */
+export function mayHaveConflict({ steps }: Call): boolean {
+  const replies = steps.flatMap(({ step }) => step.replies);
+  return replies.some(
+    ({ isConflict, isUndelimited }) => isConflict === true || isUndelimited === true,
+  );
 }

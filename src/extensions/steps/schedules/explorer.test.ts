@@ -515,9 +515,13 @@ describe('the comparison', () => {
   test.each([
     ['a duplicate key', ['race']],
     ['deadlock', []],
+    ['9 bytes', []],
+    ['an encrypted reply', []],
   ])('of a race whose loser gets HTTP 500 after %s finds %j', async (error, expected) => {
     const sim = new Simulation();
     const { counts, observe, read } = createStore(sim);
+    if (error === 'an encrypted reply')
+      Object.assign(sim.createLink('api', 'other'), { isEncrypted: true });
     const create = async (key: string) => {
       const link = sim.createLink('api');
       if ((await read(link, key)) > 0) return;

@@ -44,8 +44,13 @@ const PACKET = { ok: 0, null: 251, upload: 251, eof: 254, error: 255 };
 const STATUS = { inTransaction: 1, moreResults: 8, cursor: 64 };
 /** MariaDB reports the progress of a statement in the form of an error. */
 const ERROR = { deadlock: 1213, progress: 0xffff };
-/** The errors for a changed record, a lock wait timeout, a deadlock, a failed certification and `NOWAIT`. */
-const CONFLICT_ERRORS: readonly number[] = [1020, 1205, ERROR.deadlock, 3101, 3572];
+const CONFLICT_ERRORS: readonly number[] = Object.values({
+  changedRecord: [1020, 3101],
+  // The others are deadlocks of XA transactions, of `GET_LOCK` and of the locking service.
+  deadlock: [ERROR.deadlock, 1614, 3058, 3132],
+  lockNotGranted: [1205, 3572],
+  statementTimeout: [1969, 3024],
+}).flat();
 /** The sizes of the integer types in the binary protocol. */
 const INTEGER_BYTES: Readonly<Record<number, number>> = { 1: 1, 2: 2, 3: 4, 8: 8, 9: 4, 13: 2 };
 const TYPE = { float: 4, double: 5 };

@@ -334,6 +334,12 @@ describe.runIf(PROGRAMS.mysql)('MariaDB', () => {
     expect(await run('SELECT 2 + 2')).toEqual(['read: SELECT 2 + 2 ⇒ 4']);
   });
 
+  test('counts a statement timeout as a conflict, because a held lock can cause it', async () => {
+    const { relay, run } = await open();
+    await run('SET max_statement_time = 0.01', 'SELECT SLEEP(5) FROM seq_1_to_2');
+    expect(countConflicts(relay)).toBe(1);
+  });
+
   test('knows that a deadlock ends the transaction', async () => {
     const first = await open();
     const second = await open();
