@@ -1,6 +1,6 @@
 /** Chooses the cheapest algorithm that can check a key, and reports which one was used. */
 import type { Value } from '../../base/operation.ts';
-import type { Call } from '../calls.ts';
+import { type Call, isIndeterminate } from '../calls.ts';
 import type { Model } from '../checker.ts';
 import { type Columns, isInapplicable, registerColumns, containsAdd } from '../columns.ts';
 import { type ObjectKind, builtInModel } from '../models/models.ts';
@@ -14,6 +14,7 @@ import { counterPositions, isAddWithoutResult } from './counter.ts';
 import { checkFrontier } from './frontier/check-frontier.ts';
 import { modelTask } from './frontier/model-task.ts';
 import { registerTask } from './frontier/register-task.ts';
+import { findSecondHolder } from './lock-counts.ts';
 import { checkQueue } from './queues.ts';
 import { searchSet } from './set-search.ts';
 import { checkWholeSet } from './whole-set.ts';
@@ -38,6 +39,7 @@ export type AlgorithmUsed =
   | 'append-list'
   | 'matching'
   | 'bounds'
+  | 'counting'
   | 'parts'
   | 'queue'
   | 'inclusion'
@@ -189,6 +191,10 @@ function checkByFastRules(task: KeyTask): KeyResult | undefined {
     }
     case 'multi-register':
       return checkParts(task);
+    case 'reentrant': {
+      const result = calls.some(isIndeterminate) ? findSecondHolder(calls) : undefined;
+      return result && { by: 'counting', result };
+    }
     case 'text': {
       const list = checkPositions('append-list', textPositions(calls, initial));
       return list.result.type === 'valid' ? list : undefined;

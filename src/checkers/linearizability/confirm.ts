@@ -65,6 +65,15 @@ export function confirmInvalid(
  * completed than the invoked operations of the other kind allow.
  */
 export function confirmLockCounts(calls: readonly Call[], end: number): boolean {
+  const { acquires, releases } = countLockCalls(calls, end);
+  return acquires.completed > releases.invoked + 1 || releases.completed > acquires.invoked;
+}
+
+/** Counts the operations of a lock up to the time `end`, apart from those that failed. */
+export function countLockCalls(
+  calls: readonly Call[],
+  end: number,
+): Record<'acquires' | 'releases', { readonly invoked: number; readonly completed: number }> {
   const acquires = { invoked: 0, completed: 0 };
   const releases = { invoked: 0, completed: 0 };
   for (const { invoke, end: completion, call, ret } of calls) {
@@ -74,7 +83,7 @@ export function confirmLockCounts(calls: readonly Call[], end: number): boolean 
     counts.invoked++;
     if (ret <= end) counts.completed++;
   }
-  return acquires.completed > releases.invoked + 1 || releases.completed > acquires.invoked;
+  return { acquires, releases };
 }
 
 /** Returns whether no earlier operation leads out of `states`, and `last` is illegal in all of them. */

@@ -1,9 +1,10 @@
 /** Finds a small counterexample for any data type by shrinking the history and checking it against the model. */
-import { type Call, valueId } from '../calls.ts';
+import { plural } from '../../base/format.ts';
+import { type Call, isDefinite, valueId } from '../calls.ts';
 import type { Model } from '../checker.ts';
 import { builtInModel } from '../models/models.ts';
 import type { Limits } from '../verdict.ts';
-import { confirmInvalid, confirmUnreachable } from './confirm.ts';
+import { confirmInvalid, confirmUnreachable, countLockCalls } from './confirm.ts';
 import type { SearchResult, Conflict } from './conflict.ts';
 import { counterPositions } from './counter.ts';
 import {
@@ -65,6 +66,38 @@ export function evidenceFromStates(
 }
 
 /**
+ * Explains an excess acquire by counting. Any indeterminate release may have taken effect late, so evidence that stands
+ * alone would have to list most of the history.
+ */
+export function evidenceFromLockCounts(
+  { calls, kind }: KeyTask,
+  culprit: number,
+): Evidence | undefined {
+  if (kind !== 'mutex' && kind !== 'reentrant') return undefined;
+  const call = calls[culprit] as Call;
+  const groups = Map.groupBy(calls, ({ invoke }) =>
+    kind === 'mutex' ? '' : ` ${JSON.stringify(invoke.value)}`,
+  );
+  const counts: string[] = [];
+  let holders = 0;
+  for (const [client, group] of groups) {
+    const { acquires, releases } = countLockCalls(group, call.ret);
+    const holds = acquires.completed - releases.invoked;
+    if (holds <= 0) continue;
+    holders += kind === 'mutex' ? holds : 1;
+    counts.push(
+      `acquire${client} had succeeded ${plural(acquires.completed, 'time')} and release${client} at most ${plural(releases.invoked, 'time')}`,
+    );
+  }
+  if (holders < 2) return undefined;
+  const why = `${describeCall(call)} ${describeOutcome(call)}. By then, ${counts.join(', while ')}, so the lock had two holders.`;
+  const previous = calls.findLastIndex(
+    (other) => other.invoke.f === 'acquire' && isDefinite(other) && other.ret < call.ret,
+  );
+  return { strong: [previous, culprit], optional: [], why, blamed: [culprit], confirmed: true };
+}
+
+/**
  * Finds a window of the history that is not linearizable from any initial state, if there is one. `reachable` lists all
  * states of the key, if they are known.
  */
@@ -75,10 +108,16 @@ export function evidenceFromAnyState(
 ): Evidence | undefined {
   const { calls, model, kind } = task;
   const isVersioned = kind === 'versioned' || kind === 'revised';
-  for (const { whole, ...full } of windowsBefore(calls, culprit)) {
-    const isKept = isVersioned && !whole ? mayFollowStart(full.window) : () => true;
-    const window = full.window.filter(isKept);
-    const rows = full.rows.filter((_, i) => isKept(full.window[i] as Call));
+  const windows = Array.from(windowsBefore(calls, culprit), ({ whole, window, rows }) => {
+    const isKept = isVersioned && !whole ? mayFollowStart(window) : () => true;
+    return {
+      whole,
+      window: window.filter(isKept),
+      rows: rows.filter((_, i) => isKept(window[i] as Call)),
+    };
+  });
+  // An earlier start can make a window smaller, because it rules out more of the old indeterminate updates.
+  for (const { whole, window, rows } of windows.sort((x, y) => x.rows.length - y.rows.length)) {
     const initialStates = whole ? [model.init] : (possibleInitialStates(kind, window) ?? reachable);
     if (initialStates === undefined) continue;
     // The versioned models look ahead, and must not draw on operations that the evidence omits.

@@ -14,6 +14,7 @@ import { confirmInvalid, confirmLockCounts } from './confirm.ts';
 import { type Conflict, blamedRows, findCulprit, conflictRows } from './conflict.ts';
 import {
   evidenceFromAnyState,
+  evidenceFromLockCounts,
   evidenceFromModel,
   evidenceFromStates,
 } from './evidence-by-model.ts';
@@ -108,6 +109,7 @@ function findEvidence(task: KeyTask, keyResult: KeyResult, conflict: Conflict): 
         evidenceFromSearch(task, keyResult, conflict)
       );
     case 'backtracking':
+    case 'counting':
     case 'matching':
     case 'frontier':
     case 'greedy':
@@ -214,6 +216,7 @@ function evidenceFromSearch(task: KeyTask, keyResult: KeyResult, conflict: Confl
   const candidateEvidence =
     shrunk ??
     evidenceFromAnyState(task, culprit, states) ??
+    (invoked > MAX_UNSHRUNK_OPERATIONS ? evidenceFromLockCounts(task, culprit) : undefined) ??
     evidenceFromModel(task, keyResult, conflict);
   if (
     candidateEvidence === undefined &&

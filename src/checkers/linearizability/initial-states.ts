@@ -3,7 +3,7 @@
  * in the window can distinguish are represented by one of them.
  */
 import type { Value } from '../../base/operation.ts';
-import { type Call, isDefinite } from '../calls.ts';
+import { type Call, isDefinite, isOk } from '../calls.ts';
 import type { ObjectKind } from '../models/models.ts';
 import type { VersionedState } from '../models/versioned-register.ts';
 import { itemsOf } from '../../history/written.ts';
@@ -87,9 +87,14 @@ export function mayFollowStart(window: readonly Call[]): (call: Call) => boolean
   const required = ({ invoke: { f, value } }: Call): number =>
     Number(f === 'cas-version' ? itemsOf(value)[0] : f === 'not-version' ? value : Infinity);
   const definite = window.filter(isDefinite);
-  const oldest = Math.min(
-    ...definite.flatMap((call) => [required(call), Number(call.end?.result ?? Infinity) - 1]),
+  const found = (call: Call): number =>
+    Math.min(required(call), Number(call.end?.result ?? Infinity) - 1);
+  // An operation that follows a known version is linearized after those updates too, even if it mentions an older one.
+  const known = definite.filter(
+    (call) => isOk(call) && call.invoke.f !== 'not-version' && found(call) < Infinity,
   );
+  const firstReturn = Math.min(...known.map(({ ret }) => ret));
+  const oldest = Math.min(...definite.filter(({ call }) => call < firstReturn).map(found));
   const read = new Set(definite.map(({ end }) => JSON.stringify(end?.value)));
   const hasDeletes = window.some(
     ({ invoke: { f, value } }) => f === 'delete' || itemsOf(value)[1] === null,
@@ -122,6 +127,7 @@ function counterStates(window: readonly Call[]): Value[] | undefined {
   const observedSums: number[] = [];
   for (const { invoke, end } of window) {
     const delta = invoke.f === 'add' ? Number(invoke.value) : 0;
+    if (!Number.isInteger(delta)) return undefined;
     if (delta < 0) up -= delta;
     else down += delta;
     const observed = invoke.f === 'read' ? (end?.value ?? 0) : (end?.result ?? end?.observed);

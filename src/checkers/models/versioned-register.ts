@@ -4,6 +4,7 @@
  * version 0. The `result` of a read or write is the version that it returned or produced.
  */
 import type { Op, Value } from '../../base/operation.ts';
+import { itemsOf } from '../../history/written.ts';
 import { type Call, type Id, isFailed, isOk, valueId } from '../calls.ts';
 import type { Model } from '../checker.ts';
 import { isSameValue } from '../value-index.ts';
@@ -41,7 +42,7 @@ export function versionedModel(
     if (s.value === null) return { value, min: mayBeZero ? 0 : 1, max: s.max + 1, excluded: [] };
     return { value, min: s.min + 1, max: s.max + 1, excluded: s.excluded.map((v) => v + 1) };
   };
-  const { versionOf, isReadOnly } = lookAhead(calls, initial, isConsecutive);
+  const { versionOf, isReadOnly, neverRestarts } = lookAhead(calls, initial, isConsecutive);
   const update = (s: VersionedState, value: Value, mayBeZero: boolean): VersionedState => {
     const next = advance(s, value, mayBeZero);
     const version = versionOf.get(valueId(value));
@@ -53,6 +54,10 @@ export function versionedModel(
     key: ({ value, min, max, excluded }) =>
       `${min} ${max} ${excluded.join()} ${JSON.stringify(value)}`,
     traits: (op, result) => ({ pure: result.type === 'fail' || isReadOnly(op) }),
+    // Without deletes, a version that has been replaced never returns.
+    viable: (s, { f, value }, result) =>
+      !(neverRestarts && f === 'cas-version' && result.type !== 'fail' && s.value !== null) ||
+      !(Number(itemsOf(value)[0]) < s.min),
     step(s, { f, value }, result) {
       if (result.type === 'fail') return isSameValue(s.value, result.observed) ? s : undefined;
       const version = result.type === 'ok' ? result.result : undefined;
@@ -109,7 +114,7 @@ function lookAhead(calls: readonly Call[], initial: Value, isConsecutive: boolea
   const values = updates.map(written).filter((value) => value !== null);
   const isFresh = calls.length > 0 && initial === null;
   const isUnique = isFresh && new Set(values.map(valueId)).size === values.length;
-  const neverRestarts = values.length === updates.length;
+  const neverRestarts = calls.length > 0 && values.length === updates.length;
   const isExact =
     isFresh && isConsecutive && neverRestarts && updates.every(({ invoke }) => invoke.f !== 'cas');
   const versionOf = new Map<Id, number>();
@@ -134,7 +139,7 @@ function lookAhead(calls: readonly Call[], initial: Value, isConsecutive: boolea
     f === 'not' ||
     (f === 'read' && (isExact || isUnique)) ||
     (f === 'not-version' && (isExact || (isUnique && !unplaced.has(value))));
-  return { versionOf, isReadOnly };
+  return { versionOf, isReadOnly, neverRestarts };
 }
 
 function withVersion(s: VersionedState, version: number): VersionedState | undefined {

@@ -120,10 +120,13 @@ export class Kinds<S> {
  * because each state is visited only a few times.
  */
 const TABLE_MAX = 1 << 23;
+/** The cache of the other transitions is emptied at this size, because a `Map` throws beyond 2^24 entries. */
+const OVERFLOW_MAX = 1 << 22;
 const UNKNOWN = -2;
 
-/** The states of a model are enumerated only if there are at most this many. */
+/** The states of a model are enumerated only if there are at most this many, and this many transitions. */
 const ENUMERATED_STATES_MAX = 256;
+const ENUMERATED_TRANSITIONS_MAX = 1 << 21;
 
 export class ModelTransitions<S> implements Transitions {
   readonly init: number;
@@ -181,10 +184,11 @@ export class ModelTransitions<S> implements Transitions {
    * reveals the traits that the model does not declare.
    */
   enumerate(): readonly S[] | undefined {
+    const statesMax = Math.min(ENUMERATED_STATES_MAX, ENUMERATED_TRANSITIONS_MAX / this.kinds);
     try {
       for (let state = 0; state < this.size; state++)
         for (let kind = 0; kind < this.kinds; kind++)
-          if (this.step(state, kind) >= ENUMERATED_STATES_MAX) return undefined;
+          if (this.step(state, kind) >= statesMax) return undefined;
     } catch {
       // A model may rely on never seeing an order that real time rules out. The search reports any other error.
       return undefined;
@@ -213,11 +217,11 @@ export class ModelTransitions<S> implements Transitions {
       if (cached !== undefined) return cached;
     }
     const nextState = this.#step(state, kind);
-    if (index >= this.#tableMax) this.#overflow.set(index, nextState);
-    else {
+    if (index < this.#tableMax) {
       this.#grow(index);
       this.#table[index] = nextState;
-    }
+    } else if (this.#overflow.size < OVERFLOW_MAX) this.#overflow.set(index, nextState);
+    else this.#overflow.clear();
     return nextState;
   }
 

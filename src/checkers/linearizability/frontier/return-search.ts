@@ -59,6 +59,8 @@ export class ReturnSearch {
    */
   readonly #seenPending: Int32Array;
   readonly #seenFree: Int32Array;
+  /** For each state, the number of leading indeterminate kinds that are illegal in it and in all later states. */
+  readonly #obsolete: number[] = [];
   #expansions = 0;
   #kindsTried = 0;
   /** The returning operation, its kind, the position of its bit, and the event index of its return. */
@@ -241,6 +243,7 @@ export class ReturnSearch {
     const isReturningOp = candidate === this.#x;
     if (nextState < 0 || (nextState === state && !reset && !(mustUse && isReturningOp))) return;
     this.#countStep();
+    this.#inheritObsolete(state, nextState);
     const next = this.#next;
     const current = this.#current;
     for (let i = 0; i < current.length; i++) next[i] = current[i] as number;
@@ -265,13 +268,17 @@ export class ReturnSearch {
     // A register may have thousands of kinds, of which only the writes and those that require this state are legal.
     const general = indeterminate.select(moves.register?.needs, -1);
     const specific = indeterminate.select(moves.register?.needs, state);
-    for (let g = 0, s = 0; g < general.length || s < specific.length;) {
+    const first = this.#countObsolete(state, general);
+    for (let g = first, s = 0; g < general.length || s < specific.length;) {
       const isGeneral =
         s === specific.length ||
         (g < general.length && (general[g] as number) < (specific[s] as number));
       const kindNumber = (isGeneral ? general[g++] : specific[s++]) as number;
       if (indeterminate.available[kindNumber] === 0) return;
-      if (g + s > KINDS_PER_STEP && ++this.#kindsTried > KINDS_PER_STEP * this.#limits.steps)
+      if (
+        g - first + s > KINDS_PER_STEP &&
+        ++this.#kindsTried > KINDS_PER_STEP * this.#limits.steps
+      )
         throw new LimitReached('budget');
       if (!indeterminate.has(kindNumber, used)) continue;
       const kindId = indeterminate.kinds[kindNumber] as number;
@@ -279,13 +286,32 @@ export class ReturnSearch {
       const reset = moves.reset[kindId] === 1;
       if (nextState < 0 || (nextState === state && !reset)) continue;
       this.#countStep();
+      this.#inheritObsolete(state, nextState);
       for (let i = 0; i < this.#current.length; i++) this.#next[i] = this.#current[i] as number;
       const progressFlags = this.#settle(nextState, reset, mustUse);
       if (!this.#useful(state, nextState, used, progressFlags, reset, false)) continue;
-      const nextUsed = indeterminate.plus(used, kindNumber);
+      // Recording a use that can never be repeated would keep otherwise equal configurations apart forever.
+      const isLastUse = moves.viable?.(nextState, kindId) === false;
+      const nextUsed = isLastUse ? used : indeterminate.plus(used, kindNumber);
       if (mustUse) this.#enqueueLast(nextState, nextUsed, trail, -1 - kindNumber);
       else this.#emit(nextState, nextUsed, trail, -1 - kindNumber);
     }
+  }
+
+  /** Indeterminate operations accumulate, so trying those that can no longer take effect would take quadratic time. */
+  #countObsolete(state: number, numbers: readonly number[]): number {
+    const { kinds } = this.#indeterminate;
+    const isObsolete = (number: number | undefined): boolean =>
+      number !== undefined && this.#moves.viable?.(state, kinds[number] as number) === false;
+    let count = this.#obsolete[state] ?? 0;
+    while (isObsolete(numbers[count])) count++;
+    if (count > 0) this.#obsolete[state] = count;
+    return count;
+  }
+
+  #inheritObsolete(state: number, nextState: number): void {
+    const count = this.#obsolete[state] ?? 0;
+    if (count > 0) this.#obsolete[nextState] ??= count;
   }
 
   /**
