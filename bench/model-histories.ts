@@ -43,6 +43,7 @@ export function writeModelHistory(
   while (left > 0 || pending.size > 0) {
     const client = r.below(CLIENTS);
     const open = pending.get(client);
+    const mayTimeOut = timeouts > 0 && left > 3 && client >= (object.reliableClients ?? 0);
     // The last requests run alone, as final reads do.
     if (open === undefined && left > 0 && (left > 3 || pending.size === 0)) {
       const request = requests(client, --left);
@@ -52,7 +53,7 @@ export function writeModelHistory(
       emit(client, open.completion.type, open.request.f, open.completion.value);
       pending.delete(client);
       if (open.completion.type === 'info') (processes[client] as number) += CLIENTS;
-    } else if (open !== undefined && timeouts > 0 && left > 3 && r.chance(timeouts, 100)) {
+    } else if (open !== undefined && mayTimeOut && r.chance(timeouts, 100)) {
       if (open.request.survivesTimeout ?? r.chance(1, 2)) open.request.apply(false);
       open.completion = { type: 'info', value: open.request.value };
     } else if (open !== undefined) {

@@ -22,6 +22,8 @@ export interface BenchObject {
   readonly flags: readonly string[];
   /** Set if the checker only reports statistics. */
   readonly hasNoAnomalies?: true;
+  /** The number of clients whose requests never time out, because the checker would report an anomaly. */
+  readonly reliableClients?: number;
   create(r: Random): Requests;
 }
 
@@ -341,10 +343,11 @@ const model = (name: string, create: BenchObject['create']): [string, BenchObjec
   `model ${name}`,
   { flags: ['--model', name], create },
 ];
-const property = (name: string, create: BenchObject['create']): [string, BenchObject] => [
-  name,
-  { flags: ['--checker', name], create },
-];
+const property = (
+  name: string,
+  create: BenchObject['create'],
+  reliableClients = 0,
+): [string, BenchObject] => [name, { flags: ['--checker', name], create, reliableClients }];
 const CUSTOM_MODEL = fileURLToPath(new URL('./register-model.ts', import.meta.url));
 const fifo = collection('enqueue', 'dequeue', () => 0);
 
@@ -392,12 +395,13 @@ export const OBJECTS: ReadonlyMap<string, BenchObject> = new Map([
   property('pn-counter', convergentCounter),
   property('total-queue', fifo),
   property('unique-ids', numbers('generate', false)),
-  property('echo', numbers('echo', true)),
+  property('echo', numbers('echo', true), Infinity),
   property('bank', bank),
   property('long-fork', longFork),
   property('monotonic', monotonic),
   property('watch', watch),
-  property('watch-log', watchLog),
+  // After a timeout, a watcher would be a new process, which must start from the first revision.
+  property('watch-log', watchLog, 3),
   property('kafka', kafka),
   property('session-guarantees', register),
   ...['stats', 'availability'].map((name): [string, BenchObject] => [
