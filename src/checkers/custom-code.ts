@@ -101,12 +101,16 @@ function normalizeAnomaly(reported: unknown, name: string): Anomaly {
   };
 }
 
-/** Wraps a custom model so that it throws a `TypeError` if one of its functions returns an invalid result. */
+/** Only this many steps are tested for modifying their state, because computing a key may cost more than a step. */
+const GUARDED_STEPS = 1000;
+
+/** Wraps a custom model so that it throws a `TypeError` if it returns an invalid result or modifies a state. */
 export function guardModel<S>(model: Model<S>): Model<S> {
   const name = String(model.name);
   for (const method of ['step', 'key'] as const)
     if (typeof model[method] !== 'function')
       throw new TypeError(`the model ${name} has no ${method}() function`);
+  let steps = 0;
   return {
     ...model,
     // The optional functions are called as methods of the original model, because they may use `this`.
@@ -114,7 +118,10 @@ export function guardModel<S>(model: Model<S>): Model<S> {
     ...(model.traits && { traits: (op, result) => model.traits?.(op, result) ?? {} }),
     ...(model.viable && { viable: (s, op, result) => model.viable?.(s, op, result) ?? true }),
     step(s, op, result) {
+      const key = typeof s === 'object' && steps++ < GUARDED_STEPS ? model.key(s) : undefined;
       const nextState = model.step(s, op, result);
+      if (typeof key !== 'object' && key !== undefined && !Object.is(model.key(s), key))
+        throw new TypeError(`step() of the model ${name} modified its state: expected a new state`);
       if (nextState instanceof Promise) {
         nextState.catch(() => {});
         throw new TypeError(`step() of the model ${name} must not be async`);

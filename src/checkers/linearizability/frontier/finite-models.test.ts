@@ -15,6 +15,7 @@ import {
   registerFamily,
   setFamily,
 } from '../../random-history.case.ts';
+import { checkLinearizable } from '../../user-checks.ts';
 import { bruteForce } from '../brute-force.ts';
 import { confirmUnreachable } from '../confirm.ts';
 import { verifyLinearization } from '../verify.ts';
@@ -74,6 +75,28 @@ test('does not enumerate a counter, or a model that throws', () => {
   const counter = customModel('register', calls);
   expect(listReachableStates(calls, counter)).toBeUndefined();
   expect(listReachableStates(calls, customModel('mutex', calls))).toBeUndefined();
+});
+
+test('a model that modifies its state gets no verdict', () => {
+  const plain = customModel('register', []);
+  const model: Model<{ value: unknown }> = {
+    name: 'custom',
+    init: { value: null },
+    key: ({ value }) => plain.key(value),
+    step(state, op, outcome) {
+      const value = plain.step(state.value, op, outcome);
+      return value === undefined ? undefined : Object.assign(state, { value });
+    },
+  };
+  const events = randomEvents(random(1), registerFamily(3), {
+    operationsMin: 50,
+    operationsMax: 50,
+    sound: true,
+  });
+  expect(checkLinearizable({ header: { hermes: 1 }, events, nemesis: [] }, model)).toMatchObject({
+    valid: 'unknown',
+    why: expect.stringContaining('modified its state'),
+  });
 });
 
 test.each(['custom', 'built-in'])(
