@@ -12,6 +12,7 @@ import type { Plan } from '../plan/plan.ts';
 import { planOf } from './map-plan.case.ts';
 import { RunClock } from './run-clock.ts';
 import { Runner } from './runner.ts';
+import { SharedNemesis } from './shared-nemesis.ts';
 
 const SECOND = 1e9;
 const SLOTS = 5;
@@ -152,4 +153,28 @@ test('a plan that lists its operations finds the same divergence', async () => {
     makeExplicit(PLAN, first.history.events),
   );
   expect(anomalies).toMatchObject([{ key: first.anomalies[0]?.key, detail: { episode: 1 } }]);
+});
+
+test('a difference in the second run of a round suspends the shared faults, which then resume', async () => {
+  const system = new DefectiveSystem(losesUntil(10 * SECOND));
+  const finish = system.finish.bind(system);
+  let unfinished = 2;
+  // The runs share the virtual time, which must continue until both have finished.
+  system.finish = () => (--unfinished === 0 ? finish() : undefined);
+  const nemesis = new SharedNemesis(system, KILLS, 2);
+  const { writeOnceMs: _, ...uncompared } = PLAN;
+  const idle = { ...uncompared, workload: { ...PLAN.workload, mix: { read: 1 } } };
+  const runs = [idle, PLAN].map(async (plan, i) => {
+    const clock = new RunClock(system);
+    const recorder = recordInMemory({ nowNs: () => clock.nowNs() });
+    const createNemesis = nemesis.join.bind(nemesis, i);
+    const workload = rmw as Workload;
+    const runner = new Runner({ plan, system, workload, clock, recorder, createNemesis });
+    const { faults } = await runner.run();
+    return { faults, ...checkDivergence(recorder.history.final ?? []) };
+  });
+  const [first, second] = await Promise.all(runs);
+  expect(second?.anomalies).toMatchObject([{ type: 'divergent', detail: { episode: 1 } }]);
+  expect(first?.faults[1]?.startNs).toBeGreaterThan(5 * SECOND);
+  expect(first?.faults.filter(({ stopNs }) => stopNs !== undefined)).toHaveLength(KILLS.length);
 });
