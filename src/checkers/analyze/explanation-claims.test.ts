@@ -66,8 +66,26 @@ function producers(h: Facts, value: Value | undefined): Call[] {
   );
 }
 
+/** An add without a result, such as one that timed out, may have produced any number. */
+function hasUnknownSum({ calls }: Facts): boolean {
+  return calls.some(
+    ({ invoke, end }) => invoke.f === 'add' && end?.type !== 'fail' && end?.result === undefined,
+  );
+}
+
+/** Returns whether the key only ever grows, so that it holds no value twice. */
+function isMonotonic({ calls }: Facts): boolean {
+  return calls.every(
+    (call) =>
+      call.end?.type === 'fail' ||
+      call.invoke.f === 'read' ||
+      (call.invoke.f === 'add' && (call.invoke.value as number) > 0),
+  );
+}
+
 const heldOnce = (h: Facts, value: Value | undefined): boolean =>
-  producers(h, value).length + Number(same(h, h.initial, value)) <= 1;
+  producers(h, value).length + Number(same(h, h.initial, value)) <= 1 &&
+  (!h.isRegister || !hasUnknownSum(h) || isMonotonic(h));
 
 /** Returns whether the operations have an order if those that `isOptional` selects may also be left out. */
 function hasOrder(
@@ -140,7 +158,9 @@ const CLAIMS: Readonly<Record<string, Claim>> = {
   '#(?:, which)? was acknowledged': (_, [x]) => isOk(x),
   '# replaced the value $v': (_, [x], [v]) => x.end?.type !== 'fail' && show(found(x)) === v,
   '^#.*, but that value was never written to this key': (h, [x]) =>
-    producers(h, found(x)).length === 0 && !same(h, h.initial, found(x)),
+    producers(h, found(x)).length === 0 &&
+    !same(h, h.initial, found(x)) &&
+    (typeof found(x) !== 'number' || !hasUnknownSum(h)),
   '^#.*, but # failed, so it must not': (h, [x, y]) =>
     y.end?.type === 'fail' && producers(h, stored(y)).length === 0 && same(h, stored(y), found(x)),
   '^# and # both replaced the value $v, which the key held only once': (h, [x, y], [v]) =>
@@ -158,8 +178,12 @@ const CLAIMS: Readonly<Record<string, Claim>> = {
     same(h, found(y), stored(x)) &&
     heldOnce(h, found(x)) &&
     heldOnce(h, found(y)),
-  '^#.* However, #, the only operation that produces that value': (h, [x, y]) =>
-    producers(h, found(x)).length === 1 && producers(h, found(x))[0] === y && heldOnce(h, found(x)),
+  '^#.* However, #, the only operation that produces': (h, [x, y]) =>
+    producers(h, found(x))[0] === y && heldOnce(h, found(x)) && !hasUnknownSum(h),
+  '^#.* However, #, which produced': (h, [x, y]) => same(h, found(x), stored(y)),
+  '^#.* produce[sd] the value $v': (_, [x], [v]) => show(found(x)) === v,
+  '^#.* If the indeterminate # produced it earlier': (h, [x, y]) =>
+    y.invoke.f === 'add' && !isDefinite(y) && y.call < x.ret && isMonotonic(h),
   '^#.* (?:However,|imply that) #.* did not begin until event $v, after the \\w+ had completed at event $v':
     (_, [x, y], [begin, end]) =>
       x.ret < y.call && `${y.invoke.index} ${x.end?.index}` === `${begin} ${end}`,
@@ -325,6 +349,7 @@ const FAMILIES = [
   ['cas-register', withNoOps(histories.registerFamily(0))],
   ['cas-register', histories.mixedFamily(null)],
   ...[null, 0, 1].map((initial) => ['cas-register', withResets(initial)] as const),
+  ['cas-register', histories.counterFamily(1, null)],
   ['counter', histories.counterFamily(1, null, 7)],
   ['append-list', histories.listFamily(5)],
   ['queue', histories.queueFamily(true, 0, true)],

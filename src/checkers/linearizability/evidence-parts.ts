@@ -11,7 +11,7 @@ import {
   conflictRows,
 } from './conflict.ts';
 import type { KeyTask } from './check-key.ts';
-import { explainConflict } from './explain-conflict.ts';
+import { explainConflict, findEarlierAdd } from './explain-conflict.ts';
 import { rowsWhere } from './mutation.ts';
 import type { ShrunkHistory } from './shrink.ts';
 import { makeOptional, weakest } from './weaken.ts';
@@ -46,7 +46,7 @@ export interface StandaloneEvidence extends ShrunkHistory {
 export function plainEvidence({ calls }: KeyTask, conflict: Conflict): Evidence {
   return {
     strong: culpritLast(sortByInvocation(conflictRows(conflict)), findCulprit(calls, conflict)),
-    optional: [],
+    optional: [findEarlierAdd(calls, conflict)].filter((row) => row !== -1),
     why: explainConflict(calls, conflict),
     blamed: blamedRows(calls, conflict),
     confirmed: false,

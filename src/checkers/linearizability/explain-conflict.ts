@@ -31,7 +31,10 @@ export function explainConflict(
     case 'cycle':
       return `${joinList(conflict.ops.map((row) => describeCall(op(row))))} form a cycle: each replaced the value written by the previous one, so none of them can be first.`;
     case 'inverted':
-      return explainInverted(op(conflict.before), op(conflict.after), conflict.links.map(op));
+      return (
+        explainInverted(op(conflict.before), op(conflict.after), conflict.links.map(op)) +
+        explainRepeatedSum(calls, conflict)
+      );
     case 'interleaved':
       return explainInterleaved(conflict, op, recorded);
     case 'no-place': {
@@ -172,9 +175,32 @@ function explainInverted(before: Call, after: Call, links: readonly Call[]): str
   // On a counter, nil is equivalent to 0, so an update from one to the other produces no value.
   const [from, to] = replacedValues(before) ?? [];
   const isZeroKept = [from, to].every((value) => value === null || value === 0);
+  // An add returns its sum rather than the value that it found.
+  const value =
+    after.invoke.f === 'add' ? `the value ${formatValue(observedValue(after))}` : 'that value';
+  // Any add without a result may have produced the same sum.
+  const role = before.invoke.f === 'add' ? 'which produced' : 'the only operation that produces';
   if (!isZeroKept && writes(before, observedValue(after)))
-    return `${describeCall(after)} ${describeOutcome(after)}. However, ${describeCall(before)}, the only operation that produces that value, ${timingClause}.`;
+    return `${describeCall(after)} ${describeOutcome(after)}. However, ${describeCall(before)}, ${role} ${value}, ${timingClause}.`;
   return `${describeCall(after)} ${describeOutcome(after)}. The values imply that ${describeCall(before)}${chain} came first, but that operation ${timingClause}.`;
+}
+
+/** Returns the last indeterminate add that may have produced a sum before the add that returned it, or -1. */
+export function findEarlierAdd(calls: readonly Call[], conflict: Conflict): number {
+  if (conflict.kind !== 'inverted') return -1;
+  const before = calls[conflict.before] as Call;
+  const after = calls[conflict.after] as Call;
+  if (before.invoke.f !== 'add' || !writes(before, observedValue(after))) return -1;
+  return calls.findLastIndex(
+    (call) => call.invoke.f === 'add' && isIndeterminate(call) && call.call < after.ret,
+  );
+}
+
+function explainRepeatedSum(calls: readonly Call[], conflict: Conflict): string {
+  const add = calls[findEarlierAdd(calls, conflict)];
+  return add === undefined
+    ? ''
+    : ` If the indeterminate ${describeCall(add)} produced it earlier, the counter reached that value twice, so an update was lost.`;
 }
 
 /** Returns a relative clause that says why the values place `later` after `read`. */
