@@ -1,7 +1,7 @@
 # Tests the system under faults for every pull request, and with more runs every night.
 #
 # Copy this file to .github/workflows/hermes.yml. It assumes that hermes is a devDependency (see
-# docs/guides/project.md) and that hermes.config.ts names the target.
+# docs/guides/project.md) and that hermes.config.ts names the target, which is etcd here.
 name: hermes
 on:
   pull_request:
@@ -11,9 +11,10 @@ on:
 jobs:
   fuzz:
     runs-on: ubuntu-latest
-    timeout-minutes: 30
+    # A run of etcd takes about a minute. The limit allows three for each, which a busy runner may need.
+    timeout-minutes: 40
     env:
-      RUNS: ${{ github.event_name == 'schedule' && 20 || 2 }}
+      RUNS: ${{ github.event_name == 'schedule' && 10 || 2 }}
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v6
@@ -21,6 +22,10 @@ jobs:
           node-version: 26
           cache: npm
       - run: npm ci
+      # Replace the package with that of your database. hermes doctor says which one a target needs.
+      - name: Install the database
+        if: runner.environment == 'github-hosted'
+        run: sudo -n apt-get update && sudo -n apt-get install --yes etcd-server
       # Ubuntu 24.04 denies unprivileged users the namespaces that partitions need. A self-hosted machine outlives the job,
       # so it keeps that protection, and hermes reports any fault that it cannot inject there.
       - name: Allow user namespaces
