@@ -14,6 +14,8 @@ export interface System {
   readonly nodes: readonly NodeName[];
   /** The nodes as the target's hooks receive them. A simulated system has none. */
   readonly infos?: readonly NodeInfo[];
+  /** The command line of the first node, with secrets masked, if hermes has started a third-party server. */
+  readonly serverCommand?: string | undefined;
   /** Runs a command inside a node, and resolves with its stdout. It is present only if hermes controls the nodes, and so is `erase`. */
   readonly exec?: (node: NodeName, argv: readonly string[]) => Promise<string>;
   /** Removes the files of a node that is down. */

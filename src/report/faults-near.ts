@@ -1,14 +1,15 @@
 /** Finds the faults that were active around an anomaly. */
 import type { Interval } from '../base/interval-index.ts';
-import { type Call, isOk } from '../checkers/calls.ts';
+import { type Call, isDefinite, isOk } from '../checkers/calls.ts';
 import { isRead } from '../checkers/linearizable-updates.ts';
 import type { Anomaly } from '../checkers/verdict.ts';
 import type { History, HistoryEvent } from '../history/event.ts';
-import { type FaultInterval, listFaultIntervals } from '../history/fault-intervals.ts';
-import { asFaults } from '../history/jepsen-faults.ts';
-import type { NodeName } from '../base/operation.ts';
-import { formatFault } from '../nemesis/fault-text.ts';
+import type { FaultInterval } from '../history/fault-intervals.ts';
+import { callsByKey } from '../checkers/pair-calls.ts';
 import { findStandingFaults } from '../nemesis/standing-faults.ts';
+import { describeFaults, type FaultHistory, listFaults } from './fault-lines.ts';
+
+type Events = Pick<History, 'events'>;
 
 /** A fault is reported with an anomaly if it was active during its evidence, or within this many nanoseconds of it. */
 const NEAR_NS = 500e6;
@@ -22,11 +23,23 @@ interface Onset extends Interval {
   readonly isLoss: boolean;
 }
 
-/** Describes the faults near an anomaly. `evidence` holds the operations that it cites, in invocation order. */
+/** Returns the operations that an anomaly cites, in invocation order. */
+export function listEvidence(
+  { events }: Events,
+  { key, operations, optional = [] }: Anomaly,
+): Call[] {
+  if (operations.length === 0) return [];
+  const cited = new Set([...operations, ...optional]);
+  return callsByKey(events.filter((event) => key === undefined || event.key === key))
+    .flatMap(({ calls }) => calls)
+    .filter(({ invoke }) => cited.has(invoke.index));
+}
+
+/** Describes the faults near an anomaly. */
 export function faultsNearAnomaly(
-  history: History,
+  history: FaultHistory & Events,
   anomaly: Anomaly,
-  evidence: readonly Call[],
+  evidence: readonly Call[] = listEvidence(history, anomaly),
 ): string[] {
   if (anomaly.type === 'divergent') {
     // The replicas differ in the value of the last update.
@@ -39,33 +52,36 @@ export function faultsNearAnomaly(
   const culprit = evidence.find(({ invoke }) => invoke.index === anomaly.operations.at(-1));
   if (culprit === undefined) return faultsNear(history, times);
   const response = { ...culprit.invoke, ...culprit.end };
-  return faultsNear(history, times, response, findOnset(history, anomaly, evidence, culprit));
+  const onset = findOnset(history, anomaly, evidence, culprit);
+  const conflicting = evidence.filter(
+    (call) => isDefinite(call) && anomaly.operations.includes(call.invoke.index),
+  );
+  return faultsNear(history, times, response, onset, conflicting);
 }
 
 /**
  * Describes up to three faults near the times of an anomaly's evidence (in nanoseconds). The wrong `response` may come long
  * after its cause, so the list alternates between the faults that are nearest to the `onset` and to the response. The last
  * place goes to a fault under which the evidence began, because its first update may already have been wrong. Standing faults
- * are near everything, and come last.
+ * are near everything, and come last. Any other fault that was active on the node of a `conflicting` operation follows.
  */
 export function faultsNear(
-  history: History,
+  history: FaultHistory,
   times: readonly number[],
   response?: Pick<HistoryEvent, 'time' | 'node'>,
   onset?: Onset,
+  conflicting: readonly Call[] = [],
 ): string[] {
   // Without timestamps, the distance between a fault and an operation is unknown.
   if (times.every((time) => time === 0)) return [];
   const firstNs = Math.min(...times);
   const lastNs = Math.max(...times);
   const { time = lastNs, node = '' } = response ?? {};
-  const factor = ({ value: { nodes, links } }: FaultInterval): number =>
-    (nodes.length > 0 ? nodes : links.flat()).includes(node) ? SAME_NODE_FACTOR : 1;
+  const factor = (span: FaultInterval): number => (affects(span, node) ? SAME_NODE_FACTOR : 1);
   const isNear = (span: FaultInterval): boolean =>
     span.fromNs <= lastNs + NEAR_NS &&
     (span.healedNs ?? Infinity) >= firstNs - NEAR_NS * factor(span);
-  const nemesis = asFaults(history.nemesis);
-  const spans = listFaultIntervals(nemesis);
+  const spans = listFaults(history);
   const standing = findStanding(spans);
   const near = spans.filter(isNear);
   const candidates = near.filter((span) => span.fromNs <= time && !standing.has(span));
@@ -81,8 +97,17 @@ export function faultsNear(
   );
   const later = near.filter((span) => !standing.has(span));
   const ranked = new Set([...nearest.toSpliced(MAX_FAULTS - 1, 0, ...atStart), ...later, ...near]);
-  const nodes = listNodes({ ...history, nemesis });
-  return [...ranked].slice(0, MAX_FAULTS).map((span) => describeSpan(span, nodes));
+  const active = spans.filter((span) => conflicting.some((call) => isActiveOn(span, call)));
+  return describeFaults(history, [...new Set([...[...ranked].slice(0, MAX_FAULTS), ...active])]);
+}
+
+function affects({ value: { nodes, links } }: FaultInterval, node: string): boolean {
+  return (nodes.length > 0 ? nodes : links.flat()).includes(node);
+}
+
+function isActiveOn(span: FaultInterval, { invoke, end = invoke }: Call): boolean {
+  const period = { fromNs: invoke.time, toNs: end.time };
+  return affects(span, invoke.node ?? '') && measureGap(span, period) === 0;
 }
 
 function findStanding(spans: readonly FaultInterval[]): Set<FaultInterval> {
@@ -109,7 +134,7 @@ function measureGap({ fromNs, healedNs }: FaultInterval, period: Interval): numb
 
 /** Returns the time at which lost data was last seen, or else the period of the last operation that the culprit missed. */
 function findOnset(
-  history: History,
+  history: Events,
   anomaly: Anomaly,
   evidence: readonly Call[],
   culprit: Call,
@@ -126,7 +151,7 @@ function findOnset(
 
 /** Returns the time of a lost element's last read on the node that lacks it, or else that of its acknowledgment. */
 function findLastSeenNs(
-  { events }: History,
+  { events }: Events,
   { key, detail }: Anomaly,
   known: Call,
   culprit: Call,
@@ -140,26 +165,4 @@ function findLastSeenNs(
       event.value.includes(detail?.['element']),
   );
   return known.end && Math.max(known.end.time, lastRead?.time ?? 0);
-}
-
-function listNodes({ header, nemesis }: History): readonly NodeName[] {
-  const { nodes } = header as { readonly nodes?: readonly NodeName[] };
-  return nodes ?? [...new Set(nemesis.flatMap(({ value }) => value.links.flat()))];
-}
-
-function describeSpan(
-  { kind, value, fromNs, toNs }: FaultInterval,
-  allNodes: readonly NodeName[],
-): string {
-  const { nodes, links, shape = '', params = {}, atStep, maintenance } = value;
-  const fault = { kind, shape, params, nodes, links, atStep, maintenance } as Parameters<
-    typeof formatFault
-  >[0];
-  const endText = toNs === null ? 'ms on' : `to ${formatMs(toNs)} ms`;
-  return `${formatFault(fault, allNodes)} from ${formatMs(fromNs)} ${endText}`;
-}
-
-/** Formats a time in nanoseconds as milliseconds with three decimals, to match the timeline of an anomaly. */
-function formatMs(ns: number): string {
-  return (ns / 1e6).toFixed(3);
 }

@@ -7,6 +7,9 @@ import { escapeXml } from '../base/escape-xml.ts';
 import { redactReport } from '../base/secrets.ts';
 import { NOT_ATOMIC } from '../checkers/serial/serial-events.ts';
 import { formatFindings } from '../checkers/serial/difference-text.ts';
+import type { History } from '../history/event.ts';
+import { faultsNearAnomaly } from './faults-near.ts';
+import { summarizeAnomalies } from './verdict-text.ts';
 
 export interface TestSuite {
   readonly name: string;
@@ -35,13 +38,16 @@ export interface TestOutcome {
   readonly text: string;
 }
 
-/** An invalid verdict is a failure, and an unknown one is an error. `variant` distinguishes runs with the same seed. */
-export function toTestCase(run: RunOutcome, variant = ''): TestCase {
+/**
+ * An invalid verdict is a failure, and an unknown one is an error. `variant` distinguishes runs with the same seed, and
+ * `history` supplies the faults near the first anomaly.
+ */
+export function toTestCase(run: RunOutcome, variant = '', history?: History): TestCase {
   return {
     classname: `${run.system}.${run.workload}`,
     name: variant === '' ? `seed ${run.seed}` : `seed ${run.seed}, ${variant}`,
     durationMs: run.durationMs,
-    outcome: runOutcome(run),
+    outcome: runOutcome(run, history),
     weakReason: run.weakReason,
   };
 }
@@ -105,7 +111,7 @@ function testCase({ classname, name, durationMs, outcome, weakReason }: TestCase
   ];
 }
 
-function runOutcome(run: RunOutcome): TestOutcome | undefined {
+function runOutcome(run: RunOutcome, history: History | undefined): TestOutcome | undefined {
   if (run.valid === true) return undefined;
   const ending = [...formatFindings(run.comparison), `repeat: ${run.again}`].join('\n');
   if (run.valid === 'unknown') {
@@ -119,10 +125,12 @@ function runOutcome(run: RunOutcome): TestOutcome | undefined {
     const trace = type === NOT_ATOMIC ? undefined : findTrace(anomaly);
     return [heading, ...(trace === undefined ? [] : formatReplayedTrace(trace))].join('\n');
   });
+  const near = first && history ? faultsNearAnomaly(history, first) : [];
+  const faultLines = near.map((fault) => `faults near: ${fault}`);
   return {
     element: 'failure',
     type: first?.type ?? 'invalid',
-    message: first?.why ?? '',
-    text: [...anomalyLines, ending].join('\n'),
+    message: summarizeAnomalies(run.anomalies),
+    text: [...anomalyLines.toSpliced(1, 0, ...faultLines), ending].join('\n'),
   };
 }

@@ -11,7 +11,7 @@ export function formatRunRows(
   columns: number | undefined,
 ): string[] {
   const rows = runs.map((run) => [
-    run.goesOn ? '… running' : verdictSign(run.valid).word,
+    run.goesOn ? '… running' : `${verdictSign(run.valid).word}${run.weak ? ' (weak)' : ''}`,
     dayAndTime(run.startedAt),
     run.workload,
     `seed ${run.seed ?? '?'}`,

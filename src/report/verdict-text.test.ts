@@ -167,7 +167,7 @@ describe('a failure', () => {
         help         hermes help divergent · hermes help crash · hermes help G1a"
     `);
     expect(verdictLine(verdict)).toBe(
-      '✘ invalid   key 3: the replicas differ after all faults were healed, and 2 more',
+      '✘ invalid   key 3: the replicas differ after all faults were healed, and 2 more anomalies',
     );
     expect(verdictLine({ ...verdict, anomalies: [] })).toBe('✘ invalid   an anomaly');
   });
@@ -323,6 +323,31 @@ test.each([
   };
   const starts = textOf(history).matchAll(/ from (\d+)000\./g);
   expect(Array.from(starts, ([, start]) => Number(start))).toEqual(expected);
+});
+
+test('always lists a fault that was active on the node of a conflicting operation', () => {
+  const recorded = parseTestHistory(`
+    0 invoke write 1
+    0 ok write 1
+    1 invoke read
+    1 ok read null`);
+  const seconds = [10, 10.1, 18, 22];
+  const span = (kind: string, node: string, from: number, to: number): NemesisEvent[] =>
+    [nemesis(`start ${kind}`, from * 1e9), nemesis(`stop ${kind}`, to * 1e9)].map((event) => ({
+      ...event,
+      value: { id: from, nodes: [node], links: [] },
+    }));
+  const kills = [9.9, 10.05, 14, 16, 19, 21.9].map((from) => span('kill', 'n2', from, from + 0.1));
+  const history = {
+    ...recorded,
+    events: recorded.events.map((event, i) => ({
+      ...event,
+      time: (seconds[i] as number) * 1e9,
+      node: i < 2 ? 'n1' : 'n3',
+    })),
+    nemesis: [span('pause', 'n3', 13, 21.8), ...kills].flat(),
+  };
+  expect(textOf(history)).toContain('pause {n3} from 13000.000 to 21800.000 ms');
 });
 
 test('uses the affected nodes that a fault reports only at its end', () => {

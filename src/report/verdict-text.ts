@@ -3,7 +3,6 @@ import { count, duration, plural } from '../base/format.ts';
 import { printable } from '../base/printable.ts';
 import { wordOf } from '../base/words.ts';
 import { wrap } from '../base/wrap.ts';
-import { callsByKey } from '../checkers/pair-calls.ts';
 import { getSignature, interleaveSignatures } from '../checkers/signature.ts';
 import type {
   Anomaly,
@@ -15,7 +14,7 @@ import type {
 } from '../checkers/verdict.ts';
 import { explainWeakness } from '../checkers/weak.ts';
 import type { History } from '../history/event.ts';
-import { faultsNearAnomaly } from './faults-near.ts';
+import { faultsNearAnomaly, listEvidence } from './faults-near.ts';
 import { describeValidProperties, propertyLines } from './property-text.ts';
 import { modelLines, transactionLines, describeValidTransactions } from './transaction-text.ts';
 import { COLUMNS, type Line, labelled, labelRows, painter, withText } from './text.ts';
@@ -69,12 +68,8 @@ export function verdictLine(verdict: Verdict): string {
   switch (verdict.valid) {
     case true:
       return `✔ ${validLabel(verdict)}   ${describeValid(verdict)}`;
-    case false: {
-      const first = verdict.anomalies[0];
-      const rest = verdict.anomalies.length - 1;
-      const more = rest > 0 ? `, and ${count(rest)} more` : '';
-      return `✘ invalid   ${first === undefined ? 'an anomaly' : printable(headline(first))}${more}`;
-    }
+    case false:
+      return `✘ invalid   ${printable(summarizeAnomalies(verdict.anomalies))}`;
     case 'unknown':
       return `? unknown   ${verdict.reason}: ${printable(verdict.why)}`;
   }
@@ -200,6 +195,15 @@ function isSameEvidence(anomaly: Anomaly, other: Anomaly | undefined): boolean {
   return anomaly.key === other?.key && observedNs === other?.detail?.['observedNs'];
 }
 
+/** Names the leading anomaly and counts the others. Every report of a run introduces its failure with this. */
+export function summarizeAnomalies(anomalies: readonly Anomaly[]): string {
+  // The differences from serial runs follow the other anomalies in the evidence.
+  const first = anomalies.find(({ type }) => type !== NOT_ATOMIC) ?? anomalies[0];
+  if (first === undefined) return 'an anomaly';
+  const more = `, and ${plural(anomalies.length - 1, 'more anomaly', 'more anomalies')}`;
+  return `${headline(first)}${anomalies.length > 1 ? more : ''}`;
+}
+
 /** Summarizes an anomaly on one line. */
 export function headline({ type, form, key, detail }: Anomaly): string {
   const of = key === undefined ? '' : `key ${key}: `;
@@ -293,20 +297,12 @@ export function describeEvidenceSize(
 }
 
 function collectOperations(anomaly: Anomaly, history: History): TimelineOperation[] {
-  if (anomaly.operations.length === 0) return [];
-  const strong = new Set(anomaly.operations);
-  const optional = new Set(anomaly.optional);
-  const last = anomaly.operations.at(-1);
-  const part = history.events.filter((e) => anomaly.key === undefined || e.key === anomaly.key);
-  return callsByKey(part)
-    .flatMap(({ calls }) => calls)
-    .filter(({ invoke: { index } }) => strong.has(index) || optional.has(index))
-    .map((call) => ({
-      call,
-      // An acknowledged operation did happen, although the proof does not rely on that.
-      optional: optional.has(call.invoke.index) && call.end?.type !== 'ok',
-      marked: call.invoke.index === last,
-    }));
+  return listEvidence(history, anomaly).map((call) => ({
+    call,
+    // An acknowledged operation did happen, although the proof does not rely on that.
+    optional: anomaly.optional?.includes(call.invoke.index) === true && call.end?.type !== 'ok',
+    marked: call.invoke.index === anomaly.operations.at(-1),
+  }));
 }
 
 function indented(text: string): string[] {

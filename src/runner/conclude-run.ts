@@ -115,6 +115,7 @@ export async function concludeRun(
     left: stopResult?.left ?? [],
     logs: isFailedRecovery(verdict) ? tails : undefined,
     fixedLeader: target.fixedLeader,
+    serverCommand: opened?.system.serverCommand,
     untested:
       verdict.valid === true ? listUntestedFaults(plan, runRecord.faults, context) : undefined,
   });

@@ -67,8 +67,14 @@ function toSuite(variants: readonly Variant[], batches: readonly Batch[]): TestS
     valid: worst(variants.map((_, i) => batches[i] ?? { valid: 'unknown' })),
     why: gaps || 'The runs were interrupted.',
     isWeak: gaps !== '',
-    cases: batches.flatMap(({ results }, i) =>
-      results.map((run) => toTestCase(run, variants[i]?.label)),
+    cases: batches.flatMap(({ results, last }, i) =>
+      results.map((run) =>
+        toTestCase(
+          run,
+          variants[i]?.label,
+          run.seed === last?.plan.seed ? last.history : undefined,
+        ),
+      ),
     ),
   };
 }

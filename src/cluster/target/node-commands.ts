@@ -1,5 +1,7 @@
 /** Builds the commands for a node's first start and for its restarts. */
 import type { NodeName } from '../../base/operation.ts';
+import { redactArguments, redactCommand, redactReport } from '../../base/secrets.ts';
+import { shellQuote } from '../../base/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { NodeInfo } from './node-info.ts';
 import type { Target } from '../target.ts';
@@ -32,6 +34,19 @@ export function buildNodeCommands(
     first: toSingleCommand(node === info ? first : target.program(node, start), node),
     again: toSingleCommand(target.program(node, { ...start, bootstrap: false }), node),
   };
+}
+
+/** Returns the command line with which the first node starts, without its set-up commands and with secrets masked. */
+export function formatServerCommand(
+  target: Target,
+  infos: readonly NodeInfo[],
+): string | undefined {
+  const founders = infos.map(({ name }) => name);
+  const program = infos[0] && target.program?.(infos[0], { bootstrap: true, founders });
+  if (program === undefined) return undefined;
+  // A secret would no longer be recognized once it has been quoted.
+  const argv = redactArguments([program.command, ...program.args]);
+  return argv.map((arg) => shellQuote(redactReport(redactCommand(arg)))).join(' ');
 }
 
 /**

@@ -24,10 +24,12 @@ export interface StoredRunSummary {
   readonly seed: number | null;
   /** A description of the run, such as `hermes with read-while-invalid, 3 nodes, netns`. */
   readonly what: string;
-  /** The planned fault types. */
+  /** The kinds of faults that started, or those that were planned if the run has no results. */
   readonly faults: readonly string[];
   /** The verdict, or null if the run was never checked. */
   readonly valid: boolean | 'unknown' | null;
+  /** Set if the run is a weak pass. */
+  readonly weak?: true;
   readonly ops: number | null;
   readonly bytes: number;
   /** Whether the run is in progress: it has no results yet and was written to within the last minute. */
@@ -166,14 +168,16 @@ export async function summarizeStoredRun(dir: string): Promise<StoredRunSummary>
   ]);
   const seed = plan?.seed ?? Number(/Z-(\d+)/.exec(basename(dir))?.[1] ?? Number.NaN);
   const damage = describeDamage(names, { 'plan.json': plan, 'results.json': results });
+  const faults = results?.faults?.filter(({ startMs }) => startMs !== null) ?? plan?.faults ?? [];
   return {
     dir,
     startedAt: parseStartTime(dir).toISOString(),
     workload: nameWorkload(dir, plan),
     seed: Number.isNaN(seed) ? null : seed,
     what: plan === undefined ? '' : describePlan(plan),
-    faults: [...new Set((plan?.faults ?? []).map(({ kind }) => kind))],
+    faults: [...new Set(faults.map(({ kind }) => kind))],
     valid: results?.valid ?? null,
+    ...(results?.weak === true && { weak: true }),
     ops: results?.ops ?? null,
     bytes,
     goesOn:

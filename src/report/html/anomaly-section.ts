@@ -11,10 +11,12 @@ import type { Anomaly } from '../../checkers/verdict.ts';
 import { type AnomalyWalk, type CheckSettings, walkAnomaly } from '../../checkers/walk-anomaly.ts';
 import { cycleFigure } from '../charts/cycle-figure.ts';
 import { formatMoment } from '../event-text.ts';
+import { faultsNearAnomaly } from '../faults-near.ts';
 import { type ShownTransaction, casesIn, edgesIn, transactionsIn } from '../transaction-text.ts';
 import { headline, describeEvidenceSize, isNonlinearizable } from '../verdict-text.ts';
 import { type Html, type Part, html, trusted } from './html.ts';
 import { formatResult, formatInvocation, displayValue } from './operations.ts';
+import type { ReportInput } from './report-input.ts';
 import { stepsFigure } from './steps-figure.ts';
 import { table } from './tables.ts';
 import { describeStates, walkSection } from './walk-section.ts';
@@ -30,6 +32,7 @@ const MAX_LISTED = 200;
 
 /** The parts of the history that anomaly diagrams need. */
 export interface AnomalyContext extends Pick<WindowContext, 'faults' | 'timed'> {
+  readonly history: ReportInput['history'];
   readonly operations: readonly Call[];
   /**
    * The checker settings, or undefined if `operations` is incomplete, in which case no step-by-step view is rendered.
@@ -92,10 +95,19 @@ function renderAnomaly(anomaly: Anomaly, context: AnomalyContext, only: boolean)
     ${chart === undefined && txns.map(({ name, text }) => html`<p><b>${name}</b> ${text}</p>`)}
     ${renderEdgeList(anomaly)} ${casesIn(anomaly).map(renderCase)}
     ${window !== undefined && chart === undefined && renderTimeline(window, context, evidenceHasCulprit ? walk : undefined)}
+    ${renderFaults(faultsNearAnomaly(context.history, anomaly))}
     ${walk !== undefined && !evidenceHasCulprit && renderPrefixEnd(walk, context)}
     ${walk === undefined && renderStates(detail)}
     ${window !== undefined && evidenceTable(window, context.timed, txns)} ${renderLog(detail)}
   </section>`;
+}
+
+function renderFaults(near: readonly string[]): Html | undefined {
+  if (near.length === 0) return undefined;
+  return html`<dl>
+    <dt>faults near</dt>
+    <dd>${near.map((fault) => html`<div>${fault}</div>`)}</dd>
+  </dl>`;
 }
 
 /** Returns the introduction of a cycle's explanation. The sentences about its edges appear below the diagram. */

@@ -15,6 +15,11 @@ export const LINKS = [
 
 export type RunFile = (typeof LINKS)[number][0];
 
+/** Replaces the navigation bar of a page. A copy outside the run directory needs none, because its links are relative. */
+export function replaceLinks(page: string, links = ''): string {
+  return page.replace(/<nav [\s\S]*?<\/nav>/, () => links);
+}
+
 /** Renders the navigation bar that links to a run's existing files. `here` is the current page, which is not linked. */
 export function runLinks(existing: readonly string[], here: RunFile): Html {
   const visibleLinks = LINKS.filter(([path]) => path === here || existing.includes(path));

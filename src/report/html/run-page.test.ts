@@ -346,7 +346,7 @@ test('the table attributes no outage to a standing fault, even in the results of
   const { history } = withFaults(['link', 0, 2000], ['kill', 100, 200], ['kill', 300, 400]);
   const measured = { startMs: 0, stopMs: 1, counters: {}, gapMs: 3790, recoveryMs: 2080 };
   const results = ['delay', 'crash'].map((text, id) => ({ id, text, ...measured }) as FaultResult);
-  const table = faultsTable(results, runSeries(history, []).faults)?.text ?? '';
+  const table = faultsTable(results, runSeries(history, []).faults, history)?.text ?? '';
   const [, , delay, crash] = table.split('<tr>');
   expect(delay).toContain('standing');
   expect(delay).not.toMatch(/3\.79|2\.08/);

@@ -24,7 +24,7 @@ import {
   operationsTable,
   propertiesTable,
 } from './tables.ts';
-import { describeRun, verdictSection, formatVerdictLine } from './verdict-section.ts';
+import { describeRun, factsSection, verdictSection, formatVerdictLine } from './verdict-section.ts';
 import { NOT_ATOMIC } from '../../checkers/serial/serial-events.ts';
 import { serialSection } from './serial-section.ts';
 
@@ -42,11 +42,11 @@ export function runPage(input: ReportInput): string {
   return page(
     `${formatVerdictLine(verdict)} · ${describeRun(input)}`,
     html`${verdictSection(input)}
-      ${anomaliesSection(anomalies, { operations, faults, timed, checkSettings: settings })}
-      ${serialSection(input)} ${propertiesTable(verdict.properties)}
+      ${anomaliesSection(anomalies, { history: input.history, operations, faults, timed, checkSettings: settings })}
+      ${serialSection(input)} ${factsSection(input)} ${propertiesTable(verdict.properties)}
       ${isComplete && timed && axisSection(series, operations, input)}
       ${input.logs !== undefined && logsSection(input.logs, input, series, operations)}
-      ${faultsTable(results?.faults ?? [], faults)}
+      ${faultsTable(results?.faults ?? [], faults, history)}
       ${isComplete && operationsTable(operations, timed)} ${isComplete && errorsTable(operations)}
       ${isComplete && timed && !results?.isTest && nodesTable(series, samples)}
       <footer>

@@ -4,6 +4,7 @@ import type { PropertyResult } from '../../checkers/verdict.ts';
 import { END_CAUSES, START_CAUSES } from '../../runner/run/fault-record.ts';
 import type { FaultResult } from '../../runner/run/results.ts';
 import type { FaultSpan, RunSeries, Sample } from '../charts/run-series.ts';
+import { type FaultHistory, formatMs, listFaults } from '../fault-lines.ts';
 import { formatMetrics, splitCamelCase } from '../property-text.ts';
 import { verdictSign } from '../verdict-sign.ts';
 import { type Html, type Part, html } from './html.ts';
@@ -75,20 +76,22 @@ export function propertiesTable(properties: readonly PropertyResult[] = []): Htm
 export function faultsTable(
   faults: readonly FaultResult[],
   spans: readonly FaultSpan[],
+  history: FaultHistory,
 ): Html | undefined {
   if (faults.length === 0) return undefined;
   const standing = new Set(spans.filter(({ isStanding }) => isStanding).map(({ id }) => id));
-  const seconds = (ms: number | null): string => (ms === null ? '' : (ms / 1000).toFixed(3));
+  const intervals = new Map(listFaults(history).map((each) => [each.value.id, each]));
   const rows = faults.map((fault) => {
-    const { id, text, startMs, stopMs, bitten, counters, error } = fault;
+    const { id, text, startMs, bitten, counters, error } = fault;
+    const { fromNs = null, toNs = null } = intervals.get(id) ?? {};
     const effects = Object.entries(counters).map(
       ([name, n]) => `${splitCamelCase(name)} ${count(n)}`,
     );
     return [
       String(id),
       `${text}${fault.hitsLeader ? ', the leader' : ''}${error === undefined ? '' : `: ${error}`}`,
-      seconds(startMs),
-      startMs === null || stopMs === null ? '' : duration(stopMs - startMs),
+      fromNs === null ? '' : formatMs(fromNs),
+      toNs === null ? '' : formatMs(toNs),
       describeCauses(fault),
       startMs === null ? 'never started' : bitten ? 'yes' : 'no',
       [effects.join(', '), ...(fault.details ?? [])].join('; '),
@@ -97,11 +100,11 @@ export function faultsTable(
   });
   return html`<section>
     <h2>Faults</h2>
-    ${table([{ name: '', numeric: true }, { name: 'fault' }, { name: 'start (s)', numeric: true }, { name: 'duration', numeric: true }, { name: 'started and ended by' }, { name: 'took effect' }, { name: 'effects' }, { name: 'outage', numeric: true }, { name: 'recovery', numeric: true }], rows)}
+    ${table([{ name: '', numeric: true }, { name: 'fault' }, { name: 'from, ms', numeric: true }, { name: 'to, ms', numeric: true }, { name: 'started and ended by' }, { name: 'took effect' }, { name: 'effects' }, { name: 'outage', numeric: true }, { name: 'recovery', numeric: true }], rows)}
     <p class="soft">
-      The outage is the longest time in which clients of running nodes got no response, during or
-      because of the fault. Overlapping faults share their outages. Recovery is the time until all
-      nodes served requests again.
+      A fault ends when its healing begins. The outage is the longest time in which clients of
+      running nodes got no response, during or because of the fault. Overlapping faults share their
+      outages. Recovery is the time until all nodes served requests again.
       ${standing.size > 0 && 'A standing fault lasts through several others, to which the outages are attributed.'}
     </p>
   </section>`;

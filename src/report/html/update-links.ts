@@ -2,7 +2,7 @@
 import { access, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { writeAtomically } from '../../history/write-atomically.ts';
-import { LINKS, type RunFile, runLinks } from './run-links.ts';
+import { LINKS, replaceLinks, type RunFile, runLinks } from './run-links.ts';
 
 /** Returns the files in `LINKS` that exist in a run directory. */
 export async function listRunFiles(dir: string): Promise<RunFile[]> {
@@ -22,7 +22,7 @@ export async function updateLinks(dir: string): Promise<void> {
   const existing = await listRunFiles(dir);
   for (const path of existing.filter((each) => each.endsWith('.html'))) {
     const before = await readFile(join(dir, path), 'utf8');
-    const after = before.replace(/<nav [\s\S]*?<\/nav>/, () => runLinks(existing, path).text);
+    const after = replaceLinks(before, runLinks(existing, path).text);
     if (after !== before) await writeAtomically(join(dir, path), [after]);
   }
 }

@@ -1,4 +1,4 @@
-/** Renders the header of a report: the verdict, what it means, and what was run. */
+/** Renders the verdict of a report, what it means, and what was run. */
 import { rewriteCommands } from '../../base/invocation.ts';
 import { count, duration, plural } from '../../base/format.ts';
 import { describeCoverage } from '../../checkers/steps/trace-text.ts';
@@ -30,7 +30,7 @@ import {
 import { narrowPlan } from '../../runner/plan/caveat.ts';
 import { describeFailureContext } from '../failure-context.ts';
 import { verdictSign } from '../verdict-sign.ts';
-import { headline, describeValid, validLabel } from '../verdict-text.ts';
+import { describeValid, summarizeAnomalies, validLabel } from '../verdict-text.ts';
 import { describeDeferred, describeOnlineViolation } from '../online-check-text.ts';
 import { type Html, html } from './html.ts';
 import type { ReportInput } from './report-input.ts';
@@ -47,30 +47,34 @@ export function formatVerdictLine(verdict: VerdictDocument): string {
   switch (verdict.valid) {
     case true:
       return `${validLabel(verdict)}: ${describeValid({ ...verdict, operations: verdict.ops })}`;
-    case false: {
-      const [first, ...rest] = verdict.anomalies;
-      const moreAnomalies =
-        rest.length > 0 ? `, and ${plural(rest.length, 'more anomaly', 'more anomalies')}` : '';
-      return `invalid: ${first === undefined ? 'an anomaly' : headline(first)}${moreAnomalies}`;
-    }
+    case false:
+      return `invalid: ${summarizeAnomalies(verdict.anomalies)}`;
     case 'unknown':
       return `unknown: ${(verdict.why ?? verdict.reason ?? 'the check was inconclusive').split(/[.:;] /)[0]}`;
   }
 }
 
-/** Renders the report's header: the verdict, the facts of the run and the command that reproduces it. */
+/** Renders the report's header, which is short so that the evidence of a failure is on the first screen. */
 export function verdictSection(input: ReportInput): Html {
-  const { verdict, notes = [], links, evidenceOnly } = input;
+  const { verdict, links } = input;
   const { sign, tone } = verdictSign(verdict.valid);
-  const allNotes = evidenceOnly === true ? [...notes, largeHistoryNote(verdict)] : notes;
-  const lines = [...summaryLines(input), ...allNotes.map((note): Line => ['note', note])];
   return html`<header>
     ${links !== undefined && runLinks(links.there, links.here)}
     <p class="soft">${describeRun(input)}</p>
     <h1><span class="${tone}">${sign}</span> ${formatVerdictLine(verdict)}</h1>
     ${verdict.valid === 'unknown' && verdict.reason !== NOT_ATOMIC && verdict.why !== undefined && html`<p>${verdict.why}</p>`}
-    ${renderContext(input)}
     <p>${explainVerdict(verdict)}</p>
+  </header>`;
+}
+
+/** Renders the facts of the run and the command that reproduces it. */
+export function factsSection(input: ReportInput): Html {
+  const { verdict, notes = [], evidenceOnly } = input;
+  const allNotes = evidenceOnly === true ? [...notes, largeHistoryNote(verdict)] : notes;
+  const lines = [...summaryLines(input), ...allNotes.map((note): Line => ['note', note])];
+  return html`<section>
+    <h2>Summary</h2>
+    ${renderContext(input)}
     <dl>
       ${lines.map(
         ([label, text]) =>
@@ -88,7 +92,7 @@ export function verdictSection(input: ReportInput): Html {
     </details>
     <h3>Reproduce</h3>
     <pre>${rewriteCommands(input.again)}</pre>
-  </header>`;
+  </section>`;
 }
 
 function renderContext({ plan, verdict, results }: ReportInput): Html | undefined {

@@ -48,6 +48,23 @@ test('has the settings, the counts and the log lines around the failure', () => 
   expect(report).not.toMatch(/line [17]00\n/);
 });
 
+test('lists the last faults before the anomaly, and none after it', () => {
+  const { history } = createRun([], 1, {});
+  const nemesis = Array.from({ length: 40 }, (_, id) => ({
+    f: 'start kill',
+    time: id * 1e9,
+    value: { id, nodes: ['n1'], links: [] },
+  })) as unknown as typeof history.nemesis;
+  const anomalies = [{ type: 'crash', why: '', operations: [], detail: { node: 'n1' } }];
+  const report = formatCrash('', {
+    history: { ...history, nemesis },
+    samples: [{ type: 'exit', node: 'n1', time: 29.5e9 }],
+    results: { valid: false, anomalies, serverCommand: 'db --sync' } as unknown as Results,
+  });
+  expect(report).toMatch(/10 earlier faults, and then:\n.* from 10000\.[^`]* 29000\.000 ms on\n`/);
+  expect(report).toContain('```text\ndb --sync\n```');
+});
+
 test('lists the images of services as their versions', () => {
   const roles = { groups: [['db']], aimed: ['db'], spared: [], jobs: [], copied: [] };
   const { plan } = createRun([], 1, { services: { ...roles, images: ['redis:7.2'] } });

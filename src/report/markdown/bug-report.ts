@@ -11,10 +11,13 @@ import type { Plan } from '../../runner/plan/plan.ts';
 import type { LogExcerpt } from '../../runner/run/log-excerpt.ts';
 import type { Results } from '../../runner/run/results.ts';
 import type { History } from '../../history/event.ts';
+import { findAnomalySpan } from '../charts/anomaly-span.ts';
+import type { Sample } from '../charts/run-series.ts';
+import { describeFaults, listFaults } from '../fault-lines.ts';
 import { recipeLines } from '../hunt/recipe-lines.ts';
 import { formatLines } from '../hunt/safe-lines.ts';
-import { labelRows, type Line, withText } from '../text.ts';
-import { headline, verdictText } from '../verdict-text.ts';
+import { type Line, withText } from '../text.ts';
+import { summarizeAnomalies, verdictText } from '../verdict-text.ts';
 import type { Comparison } from '../../checkers/serial/comparison.ts';
 
 export interface BugReportInput {
@@ -22,6 +25,7 @@ export interface BugReportInput {
   /** The results of an invalid run, or of one with differences from serial runs. */
   readonly results: Results;
   readonly history: History;
+  readonly samples?: readonly Sample[];
   readonly logs: LogExcerpt | undefined;
   readonly recipe: RecipeReport | undefined;
 }
@@ -31,6 +35,7 @@ const MAX_LOG_LINES = 90;
 const MAX_FAULTS = 20;
 /** The share of the log lines that may follow the violation. */
 const AFTER_SHARE = 0.25;
+const VERSION_HINT = 'unknown: list the server and its version flag in "needs" of the target';
 
 /**
  * All text from the system or the user is in code blocks or code spans, so it cannot add links, mentions or
@@ -46,16 +51,19 @@ export function formatBugReport(raw: BugReportInput): string {
   const anomalies = results.anomalies.map(withoutData);
   const comparison = results.comparison && withoutTraceData(results.comparison);
   const verdict = { ...results, anomalies, comparison, operations: results.ops } as Verdict;
-  const evidence = verdictText({
-    verdict,
-    history,
-    more: labelRows('faults', listFaults(results)),
-  });
+  const evidence = verdictText({ verdict, history });
+  const faults = listEarlierFaults(input);
   const sections = [
     `# ${span(formatTitle(input))}`,
     results.caveat !== undefined && `**Caveat:** ${span(results.caveat)}`,
     '## Versions and settings',
     block(formatLines(listVersions(plan)), redactCommand),
+    ...(raw.results.serverCommand === undefined
+      ? []
+      : [
+          'The first node was started with this command:',
+          block([raw.results.serverCommand], redactCommand),
+        ]),
     '## How to reproduce',
     ...(recipe === undefined
       ? [block([raw.results.again], redactCommand)]
@@ -64,6 +72,7 @@ export function formatBugReport(raw: BugReportInput): string {
     `All times are relative to the start of the run with the seed ${plan.seed}.`,
     // The help command would show the path of this installation.
     block([evidence.replace(/\n {2}help {2}[^]*$/, '')]),
+    ...(faults.length === 0 ? [] : ['## Faults before the anomaly', block(faults)]),
     ...(logs === undefined ? [] : describeLogs(logs)),
   ];
   return redactReport(`${sections.filter(Boolean).join('\n\n')}\n`);
@@ -92,8 +101,7 @@ function maskStrings<T>(document: T): T {
 }
 
 function formatTitle({ plan, results: { anomalies, why }, recipe }: BugReportInput): string {
-  const [first] = anomalies;
-  const failure = recipe?.shows[0] ?? (first ? headline(first) : why);
+  const failure = recipe?.shows[0] ?? (anomalies.length > 0 ? summarizeAnomalies(anomalies) : why);
   return `${nameSystem(plan)}: ${failure}${recipe === undefined ? '' : ` (${recipe.title})`}`;
 }
 
@@ -107,13 +115,15 @@ function listVersions(plan: Plan): Line[] {
     services === undefined
       ? plural(nodes.length, 'node')
       : [...services.groups.flat(), ...services.spared].join(', ');
+  const lacksVersion = plan.target !== undefined && services === undefined;
   return withText([
     ['system', nameSystem(plan)],
+    ['version', build?.version ?? (lacksVersion ? VERSION_HINT : undefined)],
     ['sha256', build?.sha256],
     ['images', services?.images?.join(', ') || undefined],
     ['cluster', `${members} (${runtime} runtime)`],
     ['address', flags?.address],
-    ['settings', listSettings(plan).join(' ') || 'the defaults'],
+    ['settings', listSettings(plan).join(' ') || undefined],
     ['checks', checks?.join(', ')],
     ['hermes', commit ? `${version} (${commit})` : version],
   ]);
@@ -130,15 +140,13 @@ function describeRecipe(recipe: RecipeReport): string[] {
   ];
 }
 
-function listFaults({ faults }: Results): string[] {
-  const seconds = (ms: number | null): string =>
-    ms === null ? 'the end' : `${(ms / 1000).toFixed(3)} s`;
-  const lines = faults
-    .filter(({ startMs }) => startMs !== null)
-    .map(({ text, startMs, stopMs }) => `${text} from ${seconds(startMs)} to ${seconds(stopMs)}`);
-  return lines.length <= MAX_FAULTS
-    ? lines
-    : [...lines.slice(0, MAX_FAULTS), `and ${lines.length - MAX_FAULTS} more`];
+/** Lists the last faults that began before the evidence of the leading anomaly was complete. */
+function listEarlierFaults({ history, results, samples = [] }: BugReportInput): string[] {
+  const endNs = findAnomalySpan(results.anomalies, history.events, samples)?.toNs ?? Infinity;
+  const earlier = listFaults(history).filter(({ fromNs }) => fromNs <= endNs);
+  const lines = describeFaults(history, earlier.slice(-MAX_FAULTS));
+  const omitted = earlier.length - lines.length;
+  return omitted > 0 ? [`${plural(omitted, 'earlier fault')}, and then:`, ...lines] : lines;
 }
 
 function describeLogs({ focus, nodes }: LogExcerpt): string[] {

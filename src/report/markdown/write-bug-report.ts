@@ -3,9 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { rememberSecrets } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
-import { sortByTime } from '../../checkers/analyze/verdict-document.ts';
-import { getSignature } from '../../checkers/signature.ts';
-import type { Anomaly } from '../../checkers/verdict.ts';
+import { isCrash } from '../../checkers/signature.ts';
 import {
   listRecipeDirectories,
   readRecipe,
@@ -16,7 +14,6 @@ import { rememberPublicValues } from '../../runner/plan/public-values.ts';
 import { readLogExcerpt } from '../../runner/run/log-excerpt.ts';
 import { readRun } from '../../runner/run/read-run.ts';
 import { readSamples } from '../../runner/run/read-samples.ts';
-import type { History } from '../../history/event.ts';
 import { readHistory } from '../../history/read.ts';
 import { locate } from '../../history/store.ts';
 import { checkOutput } from '../../history/check-output.ts';
@@ -41,21 +38,17 @@ export async function writeBugReport(
   const file = out ?? join(directory.dir, 'report.md');
   checkOutput(file, 'markdown', [directory.history]);
   const { history } = await readHistory(directory.history);
-  const relevant = all.anomalies.filter(
+  const anomalies = all.anomalies.filter(
     (each) => stored === undefined || getSymptom(each) === stored.recipe.symptom,
   );
-  const results = { ...all, anomalies: selectFirst(relevant, history) };
+  const results = { ...all, anomalies };
   const samples = await readSamples(directory.events).catch(() => []);
-  const logs = await readLogExcerpt(directory, { plan, history, samples }, results);
-  const text = formatBugReport({ plan, results, history, logs, recipe: stored?.report });
+  // The logs surround the anomaly that leads the evidence, although another may be earlier.
+  const leading = { ...all, anomalies: anomalies.filter((each, i) => i === 0 || isCrash(each)) };
+  const logs = await readLogExcerpt(directory, { plan, history, samples }, leading);
+  const text = formatBugReport({ plan, results, history, samples, logs, recipe: stored?.report });
   await writeAtomically(file, [text]);
   return { file, bytes: Buffer.byteLength(text), valid: all.valid, history: directory.history };
-}
-
-/** Returns the earliest anomaly of each signature, because the later ones are often its consequences. */
-function selectFirst(anomalies: readonly Anomaly[], { events }: History): Anomaly[] {
-  const sorted = [...sortByTime(anomalies, events).map(({ anomaly }) => anomaly), ...anomalies];
-  return [...Map.groupBy(sorted, getSignature).values()].flatMap((same) => same.slice(0, 1));
 }
 
 /** Returns the recipe that the argument names, or the only one of a hunt or of a shrunk run. */

@@ -105,6 +105,8 @@ export interface Results
   readonly workload: string;
   /** Set if the workload is a test file. */
   readonly isTest?: true;
+  /** The command line of the first node, with secrets masked, if the run has started a third-party server. */
+  readonly serverCommand?: string;
   /** How a test suite took part in the run. */
   readonly suite?: SuiteMode;
   readonly clients: number;
@@ -210,6 +212,7 @@ export interface ResultParts {
   readonly logs?: Results['logs'];
   readonly untested?: Results['untested'];
   readonly fixedLeader?: boolean | undefined;
+  readonly serverCommand?: string | undefined;
 }
 
 export function makeResults(parts: ResultParts): Results {
@@ -239,6 +242,7 @@ export function makeResults(parts: ResultParts): Results {
     workload: plan.workload.name,
     system: plan.system,
     ...(plan.build !== undefined && { build: plan.build }),
+    ...given({ serverCommand: parts.serverCommand }),
     protocol: plan.protocol,
     bugs: plan.bugs,
     runtime: plan.runtime,

@@ -1,14 +1,16 @@
 /** The routes of `hermes serve`, which present a store's runs as pages and files. */
+import { readFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';
 import { type Context, Hono } from 'hono';
 import { UserError } from '../../base/user-error.ts';
 import { runDirectory } from '../../history/store.ts';
 import { pageFile } from '../../report/html/read-report.ts';
+import { replaceLinks } from '../../report/html/run-links.ts';
 import { removeRuns } from '../../kv/replay/stored-runs.ts';
 import { readDocument } from '../../runner/run/read-run.ts';
 import { keepSnapshot } from '../../extensions/exact/exact-record.ts';
 import { packRun } from './archive.ts';
-import { SECURITY_HEADERS, rejectionReason } from './guard.ts';
+import { FILE_POLICY, SECURITY_HEADERS, rejectionReason } from './guard.ts';
 import { listPage, parseQuery } from './list-page.ts';
 import { LiveRun } from './live-run.ts';
 import { comparePage, type LoadedRun, removePage, messagePage } from './other-pages.ts';
@@ -117,7 +119,7 @@ export function createApp({ store, checkerPage, readOnly, onError }: AppOptions)
     const entry = await resolveEntry(run.dir, inner);
     if (entry === undefined && inner === 'report.html') {
       const report = relative(run.dir, await ensureReport(run));
-      return c.redirect(runUrl(run, report), 302);
+      return c.redirect(`${runUrl(run, report)}${new URL(c.req.url).search}`, 302);
     }
     if (entry === undefined) return notFound(c);
     if (entry.isDirectory) {
@@ -126,8 +128,13 @@ export function createApp({ store, checkerPage, readOnly, onError }: AppOptions)
         return c.redirect(runUrl(run, inner === '' ? '' : `${inner}/`), 302);
       return c.html(runPage(run, inner, await listFiles(entry), await readProgress(run)));
     }
-    const downloadName = c.req.query('save') === undefined ? undefined : `${run.id}-${inner}`;
-    return fileResponse(entry, downloadName);
+    if (c.req.query('save') === undefined || !inner.endsWith('.html')) return fileResponse(entry);
+    const report = replaceLinks(await readFile(entry.real, 'utf8'));
+    const headers = {
+      'content-security-policy': FILE_POLICY,
+      ...downloadHeaders(`${run.id}-${inner}`),
+    };
+    return c.html(report, 200, headers);
   });
 
   app.notFound(notFound);
@@ -167,7 +174,7 @@ async function huntFile(store: string, path: string): Promise<Response | undefin
   const [id = '', ...inner] = path.split('/');
   if (!(await listHunts(store)).includes(id)) return undefined;
   const entry = await resolveEntry(join(store, id), inner.join('/'));
-  return entry === undefined || entry.isDirectory ? undefined : fileResponse(entry, undefined);
+  return entry === undefined || entry.isDirectory ? undefined : fileResponse(entry);
 }
 
 function notFound(c: Context): Response | Promise<Response> {

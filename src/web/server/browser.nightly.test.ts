@@ -1,5 +1,5 @@
 /** Tests every form, button and link of `hermes serve` in Chromium, which sets the security headers itself. */
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
@@ -78,6 +78,11 @@ async function choose(...ids: string[]): Promise<void> {
   for (const id of ids) await page.getByLabel(`select ${id}`, { exact: true }).check();
 }
 
+async function save(name: string): Promise<string> {
+  const [download] = await Promise.all([page.waitForEvent('download'), click('link', name)]);
+  return download.path();
+}
+
 function expectRows(rows: number, on = page): Promise<void> {
   return expect.poll(() => on.locator('tr.run').count(), { timeout: 30_000 }).toBe(rows);
 }
@@ -147,12 +152,10 @@ test('a report opens in its sandbox, where its buttons and links work', async ()
 test("a run's page opens its files and downloads the report and the archive", async () => {
   await page.goto('/?q=abd');
   await click('link', `files of ${valid},`);
-  const save = async (name: string): Promise<string> => {
-    const [download] = await Promise.all([page.waitForEvent('download'), click('link', name)]);
-    return download.path();
-  };
   const report = readFileSync(join(store, valid, 'report.html'), 'utf8');
-  expect(readFileSync(await save('Save the report'), 'utf8')).toBe(report);
+  expect(readFileSync(await save('Save the report'), 'utf8')).toBe(
+    report.replace(/<nav [^]*?<\/nav>/, ''),
+  );
   await unpackRuns(await save('Save the whole run'), join(directory, 'other'));
   expect(readFileSync(join(directory, 'other', valid, 'report.html'), 'utf8')).toBe(report);
   await click('link', 'Open the report');
@@ -162,6 +165,40 @@ test("a run's page opens its files and downloads the report and the archive", as
   await page.waitForURL(/nodes\/$/);
   const [log] = await Promise.all([page.waitForResponse(/n1\.log$/), click('link', 'n1.log')]);
   expect(log.status()).toBe(200);
+});
+
+test('a missing report is written for the download, and its copy has no dead link', async () => {
+  rmSync(join(store, invalid, 'report.html'));
+  await page.goto(`/runs/${invalid}/`);
+  await page.setContent(readFileSync(await save('Save the report'), 'utf8'));
+  expect(await page.locator('h1').innerText()).toContain('invalid: key');
+  expect(await page.locator('a:not([href^="#"], [href^="https:"])').count()).toBe(0);
+});
+
+test('the menu and the search select runs by their verdicts', async () => {
+  const killed = join(store, addOldRun(3000));
+  rmSync(join(killed, 'results.json'));
+  utimesSync(join(killed, 'history.jsonl'), 0, 0);
+  const weak = join(store, addOldRun(3001));
+  const faults = [
+    { kind: 'pause', startMs: 1 },
+    { kind: 'kill', startMs: null },
+  ];
+  writeFileSync(join(weak, 'plan.json'), JSON.stringify({ faults }));
+  writeFileSync(join(weak, 'results.json'), JSON.stringify({ valid: true, weak: true, faults }));
+  const expectOnly = (text: RegExp): Promise<void> =>
+    expect
+      .poll(() => page.locator('tr.run').allInnerTexts(), { timeout: 30_000 })
+      .toEqual([expect.stringMatching(text)]);
+  await page.goto('/');
+  await page.getByLabel('verdict').selectOption('unchecked');
+  await expectOnly(/unchecked[^]*3000/);
+  await page.getByLabel('verdict').selectOption('weak');
+  await expectOnly(/valid \(weak\)[^]*\spause\s+3001/);
+  await page.goto('/');
+  await page.getByLabel('Search').fill('abd valid');
+  await expectOnly(/✔ valid/);
+  for (const dir of [killed, weak]) rmSync(dir, { recursive: true });
 });
 
 test('"Remove" asks for confirmation, both from the list and from a run\'s page', async () => {

@@ -25,25 +25,26 @@ export function parseQuery(query: URLSearchParams): RunQuery {
   };
 }
 
-const VERDICTS = ['valid', 'invalid', 'unknown', 'unjudged', 'running', 'broken'];
+const VERDICTS = ['valid', 'weak', 'invalid', 'unknown', 'unchecked', 'running', 'broken'];
 
-/** Returns the runs that match every word. A number of up to 7 digits must be a prefix of the seed. */
+/** Returns the runs that match every word. A number of up to 7 digits must be a prefix of the seed, and a verdict must be the run's. */
 export function filterRuns(
   runs: readonly StoredRun[],
   { text, verdict, workload }: RunQuery,
 ): StoredRun[] {
   const words = text.toLowerCase().split(/\s+/).filter(Boolean);
   return runs.filter((run) => {
-    const runVerdict = verdictLabel(run)[1].slice(2);
-    if (verdict !== '' && runVerdict !== verdict) return false;
+    const verdicts: readonly string[] = verdictLabel(run)[1].match(/[a-z]+/g) ?? [];
+    if (verdict !== '' && !verdicts.includes(verdict)) return false;
     if (workload !== '' && run.workload !== workload) return false;
-    const { id, what, faults, seed, broken } = run;
-    const row = [id, run.workload, what, ...faults, 'seed', runVerdict, broken]
+    const { id, what, faults, seed, broken, failure } = run;
+    const row = [id, run.workload, what, ...faults, 'seed', ...verdicts, broken, failure]
       .join(' ')
       .toLowerCase();
-    return words.every((word) =>
-      /^\d{1,7}$/.test(word) ? `${seed}`.startsWith(word) : row.includes(word),
-    );
+    return words.every((word) => {
+      if (VERDICTS.includes(word)) return verdicts.includes(word);
+      return /^\d{1,7}$/.test(word) ? `${seed}`.startsWith(word) : row.includes(word);
+    });
   });
 }
 

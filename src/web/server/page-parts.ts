@@ -100,11 +100,16 @@ export function runUrl({ id }: Pick<StoredRun, 'id'>, file = ''): string {
 }
 
 /** Returns the CSS class and text of a run's verdict. */
-export function verdictLabel({ valid, goesOn, broken }: StoredRun): readonly [string, string] {
+export function verdictLabel({
+  valid,
+  weak,
+  goesOn,
+  broken,
+}: StoredRun): readonly [string, string] {
   if (broken !== undefined) return ['bad', '! broken'];
   if (goesOn) return ['going', '… running'];
   const { tone, word } = verdictSign(valid);
-  return [tone, word];
+  return weak ? ['doubt', `${word} (weak)`] : [tone, word];
 }
 
 /** Returns the URL of a run's report, or of its directory if it has no report. */
@@ -127,7 +132,10 @@ export function runRow(run: StoredRun, selectable = true): Html {
       >${goesOn && html`<span data-goes-on></span>`}
     </td>
     <td class="began"><time datetime="${startedAt}">${dayAndTime(startedAt)}</time></td>
-    <td class="what"><b>${workload}</b>${about !== '' && ` · ${about}`}</td>
+    <td class="what">
+      <b>${workload}</b
+      >${about !== '' && ` · ${about}`}${run.failure !== undefined && html`<div class="bad">${run.failure}</div>`}
+    </td>
     <td class="faults">${faults.join(', ') || (hasPlan ? 'none' : '')}</td>
     <td class="n seed">${seed ?? ''}</td>
     <td class="n ops">${ops === null ? '' : count(ops)}</td>

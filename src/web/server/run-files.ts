@@ -45,8 +45,7 @@ export async function listFiles({ real }: RunEntry): Promise<FileEntry[]> {
 
 const SHOWN_AS_IS = /^(?:text\/html|image\/)/;
 
-/** Sends a file. With `saveAs`, the browser downloads it under that name. */
-export function fileResponse({ real }: RunEntry, saveAs: string | undefined): Response {
+export function fileResponse({ real }: RunEntry): Response {
   const mimeType = getMimeType(basename(real)) ?? '';
   const isBinary = /\.(?:gz|jepsen|fressian)$/.test(real);
   const type = SHOWN_AS_IS.test(mimeType)
@@ -58,7 +57,6 @@ export function fileResponse({ real }: RunEntry, saveAs: string | undefined): Re
     headers: {
       'content-type': type,
       'content-security-policy': FILE_POLICY,
-      ...(saveAs !== undefined && downloadHeaders(saveAs)),
     },
   });
 }

@@ -40,6 +40,7 @@ export function runPage(
             .filter(Boolean)
             .join(' · ')}
         </p>
+        ${run.failure !== undefined && html`<p class="bad">${run.failure}</p>`}
         ${live !== undefined && liveSection(live)}
         ${path === '' && !run.goesOn && renderActions(run)}
       </div>

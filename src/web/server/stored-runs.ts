@@ -2,14 +2,19 @@
 import { open, stat } from 'node:fs/promises';
 import { join, relative, resolve, sep } from 'node:path';
 import { jepsenRuns } from '../../history/jepsen-store.ts';
-import { runsIn } from '../../history/store.ts';
+import { runDirectory, runsIn } from '../../history/store.ts';
 import { type StoredRunSummary, summarizeStoredRun } from '../../kv/replay/stored-runs.ts';
+import { summarizeAnomalies } from '../../report/verdict-text.ts';
+import { readDocument } from '../../runner/run/read-run.ts';
+import type { Results } from '../../runner/run/results.ts';
 
 export interface StoredRun extends StoredRunSummary {
   /** The run's slash-separated path in the store, such as `rmw/20261222T201357Z-2`. */
   readonly id: string;
   /** Whether the run was recorded by Jepsen or Maelstrom. */
   readonly foreign: boolean;
+  /** The leading anomaly of an invalid run, and the number of others. */
+  readonly failure: string | undefined;
 }
 
 /** A cache of a store's runs. A run is reread only when it has changed. */
@@ -44,10 +49,16 @@ export class StoredRuns {
       ...(jepsen ? await readJepsenRun(summary) : summary),
       id: relative(this.store, dir).split(sep).join('/'),
       foreign: jepsen,
+      failure: summary.valid === false ? await readFailure(dir) : undefined,
     };
     this.#cache.set(dir, { stamp, run });
     return run;
   }
+}
+
+async function readFailure(dir: string): Promise<string | undefined> {
+  const { anomalies } = (await readDocument<Partial<Results>>(runDirectory(dir).results)) ?? {};
+  return Array.isArray(anomalies) ? summarizeAnomalies(anomalies) : undefined;
 }
 
 /** Returns a fingerprint that changes when files are added or removed and when results are written. */
