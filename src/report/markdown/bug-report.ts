@@ -35,7 +35,7 @@ const MAX_LOG_LINES = 90;
 const MAX_FAULTS = 20;
 /** The share of the log lines that may follow the violation. */
 const AFTER_SHARE = 0.25;
-const VERSION_HINT = 'unknown: list the server and its version flag in "needs" of the target';
+const VERSION_HINT = 'no version, which the target can supply in "needs"';
 
 /**
  * All text from the system or the user is in code blocks or code spans, so it cannot add links, mentions or
@@ -115,10 +115,9 @@ function listVersions(plan: Plan): Line[] {
     services === undefined
       ? plural(nodes.length, 'node')
       : [...services.groups.flat(), ...services.spared].join(', ');
-  const lacksVersion = plan.target !== undefined && services === undefined;
+  const lacksVersion = plan.target !== undefined && !services && !build?.version;
   return withText([
-    ['system', nameSystem(plan)],
-    ['version', build?.version ?? (lacksVersion ? VERSION_HINT : undefined)],
+    ['system', `${nameSystem(plan)}${lacksVersion ? ` (${VERSION_HINT})` : ''}`],
     ['sha256', build?.sha256],
     ['images', services?.images?.join(', ') || undefined],
     ['cluster', `${members} (${runtime} runtime)`],
