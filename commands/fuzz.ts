@@ -62,8 +62,9 @@ export default class FuzzCommand extends HermesCommand {
       return (await import('../src/cli/fuzz/fuzz-session.ts')).printPlans(readOptions());
     const { reportVerdict } = await import('../src/cli/report-verdict.ts');
     const { runVariants } = await import('../src/cli/fuzz/run-variants.ts');
+    const { readKnown } = await import('../src/cli/read-known.ts');
     const { document, page } = await reportVerdict(this, { ...flags, ...args }, async () =>
-      runVariants(readOptions()),
+      runVariants({ ...readOptions(), knownSignatures: [...(await readKnown(flags.known))] }),
     );
     if (flags.open && page !== undefined) await this.browse(page);
     else if (flags.open) this.note('warning: --open has no effect, because no report was written');

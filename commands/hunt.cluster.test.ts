@@ -44,6 +44,28 @@ async function huntUntil(runClass: string, count: number, ...flags: string[]) {
   return { code, stdout, result: JSON.parse(stdout) as HuntResult };
 }
 
+test('fuzz accepts the file of --known, and fails only on other signatures', async () => {
+  const known = join(dir, 'fuzz-known.txt');
+  const junit = join(dir, 'fuzz-known.xml');
+  const flags = [...BUGGY.slice(0, -2), '--allow-missing-faults', '--store', join(dir, 'fuzz')];
+  const fuzz = (...seeds: string[]) =>
+    hermes('fuzz', ...flags, ...seeds, '--known', known, '--junit', junit);
+  writeFileSync(known, 'crash\n');
+  const failed = await fuzz('--seeds', '1..6', '--json');
+  const seed = String(JSON.parse(failed.stdout).results.at(-1).seed);
+  expect([failed.code, (await fuzz('--seed', seed)).code]).toEqual([1, 1]);
+  writeFileSync(known, `# reported\n${SIGNATURES.join('\n')}\n`);
+  for (const seeds of [
+    ['--seed', seed],
+    ['--seeds', '1..6'],
+  ]) {
+    const { code, stdout } = await fuzz(...seeds);
+    expect([code, stdout]).toEqual([0, expect.stringMatching(/known +nonlinearizable: /)]);
+    expect(readFileSync(junit, 'utf8')).toMatch(/failures="0" errors="0"[^]*<skipped/);
+  }
+  expect(readFileSync(junit, 'utf8')).toContain('name="seed 6"');
+});
+
 test('finds a bug, keeps three runs of it, and prints commands that repeat it', async () => {
   const junit = join(dir, 'hunt.xml');
   const { code, result } = await huntUntil('failed', 5, ...BUGGY, '--junit', junit);

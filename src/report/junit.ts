@@ -39,15 +39,16 @@ export interface TestOutcome {
 }
 
 /**
- * An invalid verdict is a failure, and an unknown one is an error. `variant` distinguishes runs with the same seed, and
- * `history` supplies the faults near the first anomaly.
+ * An invalid verdict is a failure, and an unknown one is an error, unless `--known` accepts it. `variant` distinguishes
+ * runs with the same seed, and `history` supplies the faults near the first anomaly.
  */
 export function toTestCase(run: RunOutcome, variant = '', history?: History): TestCase {
+  const outcome = runOutcome(run, history);
   return {
     classname: `${run.system}.${run.workload}`,
     name: variant === '' ? `seed ${run.seed}` : `seed ${run.seed}, ${variant}`,
     durationMs: run.durationMs,
-    outcome: runOutcome(run, history),
+    outcome: outcome && run.known ? { ...outcome, element: 'skipped' } : outcome,
     weakReason: run.weakReason,
   };
 }

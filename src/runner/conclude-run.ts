@@ -1,6 +1,7 @@
 /** Checks a recorded run, stops its system and writes its results. */
 import { raceAbort } from '../base/aborted.ts';
 import { joinVerdicts } from '../checkers/check.ts';
+import { findKnownFailures } from '../checkers/known-failures.ts';
 import type { Verdict } from '../checkers/verdict.ts';
 import { writeAtomically } from '../history/write-atomically.ts';
 import type { BestEffort } from './run/best-effort.ts';
@@ -115,6 +116,7 @@ export async function concludeRun(
     left: stopResult?.left ?? [],
     logs: isFailedRecovery(verdict) ? tails : undefined,
     fixedLeader: target.fixedLeader,
+    known: findKnownFailures(verdict, options.knownSignatures),
     serverCommand: opened?.system.serverCommand,
     untested:
       verdict.valid === true ? listUntestedFaults(plan, runRecord.faults, context) : undefined,

@@ -1,6 +1,7 @@
 /** Runs several seeds in sequence on one setup, stopping at the first run that is not valid. */
 import { randomInt } from 'node:crypto';
 import { UserError } from '../base/user-error.ts';
+import { acceptKnown } from '../checkers/known-failures.ts';
 import { worst } from '../checkers/verdict.ts';
 import { fuzzRun } from './fuzz-run.ts';
 import type { FuzzObserver, FuzzRunOptions, FuzzResult } from './fuzz-types.ts';
@@ -16,7 +17,7 @@ import {
 import { checkDataFaulted, checkDiskSteps } from './obligations/fault-targets.ts';
 
 export interface Batch extends BatchVerdict {
-  /** The results in seed order. Only the last one can be invalid or unknown. */
+  /** The results in seed order. Only the last one can be invalid or unknown, unless its failures are known. */
   readonly results: readonly Results[];
   /** Only the last run keeps its history, so that memory does not grow with the number of seeds. */
   readonly last: FuzzResult | undefined;
@@ -38,14 +39,14 @@ export async function fuzzBatch(
   for (const seed of seeds) {
     const run = await fuzzRun(setup, seed, options, observe());
     results.push(run.results);
-    if (results.length === seeds.length || run.verdict.valid !== true || run.results.interrupted)
-      last = run;
+    const { valid } = acceptKnown(run.results);
+    if (results.length === seeds.length || valid !== true || run.results.interrupted) last = run;
     onResult(run, last !== undefined);
     if (last !== undefined) break;
   }
   const combined = options.several
     ? combineRuns(results, !options.allowMissingFaults)
-    : qualifyBatch(worst(results), []);
+    : qualifyBatch(worst(results.map(acceptKnown)), []);
   return { ...combined, results, last };
 }
 
@@ -54,6 +55,7 @@ export function combineRuns(
   runs: readonly Pick<
     Results,
     | 'valid'
+    | 'known'
     | 'weak'
     | 'updates'
     | 'interrupted'
@@ -75,7 +77,7 @@ export function combineRuns(
   const mayLackUpdates = runs.every(({ weak, updates }) => weak === true && updates !== undefined);
   const updates = runs.reduce((sum, run) => sum + (run.updates?.succeeded ?? 0), 0);
   return qualifyBatch(
-    worst(runs),
+    worst(runs.map(acceptKnown)),
     requireFaults ? unmet : [],
     mayLackUpdates ? updates : undefined,
   );

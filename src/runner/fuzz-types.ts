@@ -23,6 +23,8 @@ export interface FuzzRunOptions extends StopSignals, Pick<RunnerOptions, 'earlie
   readonly check: CheckLimits;
   /** Regular expressions that no line of the nodes' logs may match. */
   readonly logPatterns?: readonly string[] | undefined;
+  /** The signatures of `--known`. A run that has only these failures does not end or fail its batch. */
+  readonly knownSignatures?: readonly string[] | undefined;
   /** Stops the workload and the faults as soon as the history is invalid. */
   readonly stopOnViolation?: boolean | undefined;
   /** The plan to run. By default, one is built from the setup's request and the seed. */

@@ -1,6 +1,8 @@
 /** Formats the progress and the results of a batch of seeds. */
 import { count, duration, plural } from '../../base/format.ts';
+import { printable } from '../../base/printable.ts';
 import { formatTimeLeft, msLeft } from '../../base/time-left.ts';
+import { labelled, labelRows } from '../../report/text.ts';
 import { verdictSign } from '../../report/verdict-sign.ts';
 import type { RunOutcome } from '../../runner/run/results.ts';
 import type { SimulatedBatch } from '../../kv/simulate/simulated-batch.ts';
@@ -44,7 +46,8 @@ export function summarizeBatch(batch: SimulatedBatch): string[] {
   const { seeds, totals, valid, interrupted, bitten: effective, toothless: ineffective } = batch;
   const gaps = describeGaps(batch);
   const faults = Object.entries(effective).map(([kind, times]) => `${kind} ${count(times)}`);
-  const validSeeds = totals.seeds - totals.unknown - (valid === false ? 1 : 0);
+  const knownSeeds = seeds.filter(({ known }) => known !== undefined).length;
+  const validSeeds = totals.seeds - totals.unknown - knownSeeds - (valid === false ? 1 : 0);
   const weakSeeds = seeds.filter(({ weakReason }) => weakReason !== undefined).length;
   const isWeak = valid === true && ineffective.length > 0;
   const weak = isWeak ? ' (weak)' : weakSeeds > 0 ? ` (${count(weakSeeds)} weak)` : '';
@@ -52,7 +55,7 @@ export function summarizeBatch(batch: SimulatedBatch): string[] {
     `${verdictSign(valid).sign} ${count(validSeeds)} of ${plural(totals.seeds, 'seed')} valid${weak}${interrupted ? ' (interrupted)' : ''}, ${plural(totals.operations, 'operation')}, ${plural(totals.messages, 'message')}, ${duration(totals.simulatedNs / 1e6)} simulated in ${duration(totals.wallMs)} on ${plural(totals.workers, 'core')}`,
     `  faults       ${faults.join(', ') || 'none'}`,
     ...seeds
-      .filter((seed) => seed.valid === 'unknown')
+      .filter((seed) => seed.valid === 'unknown' && seed.known === undefined)
       .slice(0, MAX_UNKNOWN)
       .map(({ reason, again }) => `  unknown      ${reason}: ${again}`),
     ...(gaps !== '' && valid !== false
@@ -77,6 +80,15 @@ export function formatGaps(
   if (gaps === '' || results.some((run) => run.valid !== true)) return [];
   const label = valid === true ? '  weak         ' : '? unknown   ';
   return [`${label}in ${plural(results.length, 'run')} ${gaps}`];
+}
+
+/** Counts the runs with each signature that `--known` has accepted. */
+export function formatKnown(results: readonly RunOutcome[]): string[] {
+  const signatures = results.flatMap(({ known = [] }) => known);
+  const rows = [...Map.groupBy(signatures, (signature) => signature)].map(
+    ([signature, { length }]) => `${signature} (${plural(length, 'run')}, accepted by --known)`,
+  );
+  return labelRows('known', rows.map(printable)).flatMap(labelled);
 }
 
 /** Describes an invalid seed whose run was not recorded. */

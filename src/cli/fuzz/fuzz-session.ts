@@ -35,6 +35,7 @@ export interface SessionOptions
       | 'stopOnViolation'
       | 'check'
       | 'logPatterns'
+      | 'knownSignatures'
       | 'draw'
       | 'page'
       | 'trace'
@@ -183,7 +184,7 @@ async function printSummary(options: SessionOptions, batch: Batch): Promise<void
 /** Returns the invalid seed that ended a simulated batch, which is run again to record it. */
 function toRecord({ seeds }: SimulatedBatch): number[] {
   const last = seeds.at(-1);
-  return last?.valid === false ? [last.seed] : [];
+  return last?.valid === false && last.known === undefined ? [last.seed] : [];
 }
 
 /** Reports that the run of an invalid seed could not be recorded. The seed's verdict is unaffected. */

@@ -5,7 +5,13 @@
 import { count, plural } from '../../base/format.ts';
 import { type TestSuite, toTestCase } from '../../report/junit.ts';
 import type { MergedBatch } from '../merge/merge-shards.ts';
-import { describeGaps, summarizeBatch, formatGaps, unrecordedLines } from './batch-text.ts';
+import {
+  describeGaps,
+  formatKnown,
+  summarizeBatch,
+  formatGaps,
+  unrecordedLines,
+} from './batch-text.ts';
 
 /** The maximum number of shards or seeds that are listed. */
 const MAX_LISTED = 5;
@@ -16,6 +22,7 @@ export function mergedLines(merged: MergedBatch): string[] {
     ...(simulated === undefined ? [] : summarizeBatch({ ...simulated, valid })),
     ...recordedLines(merged),
     ...(simulated === undefined ? formatGaps(merged) : []),
+    ...formatKnown(merged.results),
     ...problemLines(merged),
   ];
 }

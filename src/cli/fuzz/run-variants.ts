@@ -6,7 +6,7 @@ import { formatRun } from '../../report/run-text.ts';
 import { sideBySide } from '../../report/side-by-side.ts';
 import { aligned } from '../../report/text.ts';
 import { verdictLine } from '../../report/verdict-text.ts';
-import { describeGaps, formatGaps, summarizeBatch } from './batch-text.ts';
+import { describeGaps, formatGaps, formatKnown, summarizeBatch } from './batch-text.ts';
 import { type Batch, FuzzSession, type SessionOptions } from './fuzz-session.ts';
 import { listModes, prepareVariants, type Variant } from './variants.ts';
 
@@ -35,6 +35,7 @@ export async function runVariants(options: SessionOptions): Promise<FuzzOutcome>
   const rows = variants.map(({ label }, i) => [label, formatBatchLine(batches[i])]);
   for (const line of aligned(hasModes ? rows : rows.slice(batches.length))) options.print(line);
   if (options.against !== undefined) printComparisons(batches, variants.length / 2, options);
+  for (const line of formatKnown(batches.flatMap(({ results }) => results))) options.print(line);
   const suite = toSuite(variants, batches);
   const document = toDocument(suite.valid, batches, options);
   return { suite, document, page: shown?.results.files['report'] };

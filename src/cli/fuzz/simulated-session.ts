@@ -15,6 +15,7 @@ export interface SimulatedSessionOptions {
   readonly silent: boolean;
   readonly allowMissingFaults: boolean;
   readonly logPatterns?: readonly string[] | undefined;
+  readonly knownSignatures?: readonly string[] | undefined;
   print(line: string): void;
   note(line: string): void;
 }
@@ -39,6 +40,7 @@ export async function simulateSeeds(
     request: setup.request,
     allowMissingFaults,
     logPatterns,
+    knownSignatures: options.knownSignatures,
     interrupt: signals.interrupt,
     abort: signals.abort,
     onSeed: (totals) => {

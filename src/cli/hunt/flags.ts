@@ -26,9 +26,6 @@ export const HUNT_FLAGS = {
     description:
       'maximum number of clusters at once (default: as many as the idle processors and memory allow, or one per core in the simulator)',
   }),
-  known: Flags.string({
-    description: 'a file of signatures that do not fail the hunt, one per line',
-  }),
   shrink: Flags.boolean({
     allowNo: true,
     default: true,

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { testDirectory } from '../../history/directory.case.ts';
 import { parseBudget } from '../time-budget.ts';
-import { readKnown } from './hunt-flags.ts';
+import { readKnown } from '../read-known.ts';
 
 const dir = testDirectory();
 

@@ -1,13 +1,11 @@
 /** Converts the flags of `hermes hunt` to its options. */
-import { readFile } from 'node:fs/promises';
-import { fileError } from '../../base/file-error.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { compilePatterns } from '../../checkers/analyze/log-patterns.ts';
 import type { HuntView } from '../../search/hunt/hunt.ts';
 import { formatFlags } from '../../runner/plan/plan-request.ts';
 import { parseShard } from '../../runner/setup/shard.ts';
-import { decodeText } from '../../base/decode-text.ts';
 import { toCheckLimits, toPlanRequest } from '../fuzz/fuzz-flags.ts';
+import { readKnown } from '../read-known.ts';
 import { canShowLiveView } from '../terminal.ts';
 import { parseBudget } from '../time-budget.ts';
 import type { HuntFlags } from './flags.ts';
@@ -60,16 +58,4 @@ export async function toHuntOptions(
     verbose: verbosity === 'verbose',
     openView: async () => (isSilent ? NO_VIEW : openHuntView({ live, note })),
   };
-}
-
-/** Reads the signatures of `--known`. Blank lines and lines that start with `#` are ignored. */
-export async function readKnown(file: string | undefined): Promise<Set<string>> {
-  if (file === undefined) return new Set();
-  const bytes = await readFile(file).catch((error: unknown) => {
-    throw fileError(file, 'read', error);
-  });
-  const lines = decodeText(bytes, file)
-    .split(/[\r\n]/)
-    .map((line) => line.trim());
-  return new Set(lines.filter((line) => line !== '' && !line.startsWith('#')));
 }

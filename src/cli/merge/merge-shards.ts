@@ -4,6 +4,7 @@
  */
 import { count } from '../../base/format.ts';
 import { given } from '../../base/given.ts';
+import { acceptKnown } from '../../checkers/known-failures.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
 import { combineRuns } from '../../runner/fuzz-batch.ts';
 import type { BatchVerdict } from '../../runner/obligations/owed-faults.ts';
@@ -85,7 +86,7 @@ export function mergeShards(
     ...(missing.length === 0 && given({ shortfall })),
     results: simulated?.seeds ?? runs,
     simulated,
-    also: laterSeeds.filter((seed) => seed.valid === false),
+    also: laterSeeds.filter((seed) => acceptKnown(seed).valid === false),
     lines: infos.flatMap(({ lines, text }) => (dividesPairs ? `${text}\n` : lines)),
     text: infos.at(-1)?.text ?? '',
     shards: parts,
@@ -171,7 +172,7 @@ function isComplete(document: ShardDocument): boolean {
  * simulated one.
  */
 function endsBatch(document: ShardDocument): boolean {
-  return !isSimulated(document) && document.results.some(({ valid }) => valid !== true);
+  return !isSimulated(document) && document.results.some((run) => acceptKnown(run).valid !== true);
 }
 
 function findMissing(parts: readonly FoundShard[]): string[] {

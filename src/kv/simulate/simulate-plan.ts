@@ -36,6 +36,8 @@ export interface SimulateOptions {
   readonly record?: boolean;
   /** Whether to check the history. The default is true. */
   readonly check?: boolean;
+  /** Whether anomalies need their signatures, which only the slower search for evidence determines. */
+  readonly needsSignatures?: boolean;
   readonly limits?: Limits;
   readonly allowMissingFaults?: boolean;
   /** Regular expressions that no line of the nodes' logs may match. */
@@ -152,9 +154,10 @@ async function runUntilAborted(
 function checkIfEnabled(
   history: History,
   workload: Workload,
-  { check = true, limits = LIMITS }: SimulateOptions,
+  { check = true, limits = LIMITS, needsSignatures = false }: SimulateOptions,
 ): Verdict {
-  if (check)
-    return checkHistory(history, { ...getCustomChecks(workload), limits, verdictOnly: true });
-  return { valid: true, checker: 'none', operations: 0, keys: 0 };
+  if (!check) return { valid: true, checker: 'none', operations: 0, keys: 0 };
+  const options = { ...getCustomChecks(workload), limits };
+  const verdict = checkHistory(history, { ...options, verdictOnly: true });
+  return needsSignatures && verdict.valid === false ? checkHistory(history, options) : verdict;
 }

@@ -12,13 +12,14 @@ export interface SimulateJob {
   readonly request: PlanRequest;
   /** Regular expressions that no line of the nodes' logs may match. */
   readonly logPatterns?: readonly string[] | undefined;
+  readonly knownSignatures?: readonly string[] | undefined;
 }
 
 export type WorkerResponse =
   | { readonly type: 'seed'; readonly seed: SimulatedSeed }
   | { readonly type: 'refused'; readonly message: string; readonly hint: string | undefined };
 
-const { request, logPatterns } = workerData as SimulateJob;
+const { request, logPatterns, knownSignatures = [] } = workerData as SimulateJob;
 const setupPromise = prepareTest(request);
 
 parentPort?.on('message', (seed: number) => void simulate(seed));
@@ -39,8 +40,12 @@ async function runSeed(seed: number): Promise<WorkerResponse> {
       workload,
       logPatterns,
       allowMissingFaults: true,
+      needsSignatures: knownSignatures.length > 0,
     });
-    return { type: 'seed', seed: summarizeSeed(simulation, request, { logPatterns }) };
+    return {
+      type: 'seed',
+      seed: summarizeSeed(simulation, request, { logPatterns }, knownSignatures),
+    };
   } catch (error) {
     if (!(error instanceof UserError)) throw error;
     return { type: 'refused', message: error.message, hint: error.hint };

@@ -6,6 +6,7 @@ import { availableParallelism } from 'node:os';
 import { extname } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { UserError } from '../../base/user-error.ts';
+import { acceptKnown } from '../../checkers/known-failures.ts';
 import type { BatchVerdict } from '../../runner/obligations/owed-faults.ts';
 import type { StopSignals } from '../../runner/run/stop-signals.ts';
 import type { WorkerResponse, SimulateJob } from './simulate-worker.ts';
@@ -94,8 +95,8 @@ class WorkerPool {
 
   #start(): void {
     const entry = new URL(`./simulate-worker${extname(import.meta.url)}`, import.meta.url);
-    const { request, logPatterns } = this.#options;
-    const workerData: SimulateJob = { request, logPatterns };
+    const { request, logPatterns, knownSignatures } = this.#options;
+    const workerData: SimulateJob = { request, logPatterns, knownSignatures };
     const worker = new Worker(entry, { workerData });
     this.#workers.push(worker);
     worker.on('message', (response: WorkerResponse) => {
@@ -127,7 +128,7 @@ class WorkerPool {
   #take(seed: SimulatedSeed): void {
     const index = seed.seed - (this.#seeds[0] as number);
     this.#buffered.set(index, seed);
-    if (seed.valid === false) this.#stopAt = Math.min(this.#stopAt, index);
+    if (acceptKnown(seed).valid === false) this.#stopAt = Math.min(this.#stopAt, index);
     for (;;) {
       const next = this.#buffered.get(this.#counted);
       if (next === undefined || this.#counted > this.#stopAt) break;

@@ -2,6 +2,7 @@
 import { given } from '../../base/given.ts';
 import type { SimulationResult, SimulationMetrics } from './simulate-plan.ts';
 import type { Results, RunOutcome } from '../../runner/run/results.ts';
+import { findKnownFailures } from '../../checkers/known-failures.ts';
 import { verdictPart } from '../../checkers/analyze/verdict-document.ts';
 import {
   formatRepeatCommand,
@@ -22,6 +23,7 @@ export function summarizeSeed(
   simulation: SimulationResult,
   request: PlanRequest,
   runOptions: RunSettings,
+  knownSignatures?: readonly string[],
 ): SimulatedSeed {
   const { plan, verdict, runRecord, traceHash, figures } = simulation;
   const { valid, anomalies, reason, why, weakReason } = verdictPart(verdict);
@@ -33,6 +35,7 @@ export function summarizeSeed(
     valid,
     anomalies,
     ...given({ reason, why, weakReason, owedFaults: plan.owedFaults }),
+    ...given({ known: findKnownFailures(verdict, knownSignatures) }),
     system: plan.system,
     workload: plan.workload.name,
     bugs: plan.bugs,

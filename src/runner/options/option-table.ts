@@ -614,6 +614,13 @@ export const COMMAND_OPTIONS = {
     help: 'leave the cluster running unless the run is valid',
     singleRun: true,
   },
+  known: {
+    flag: 'known',
+    type: TEXT,
+    group: 'CHECK',
+    help: 'a file of signatures that do not affect the exit code, one per line',
+    path: 'always',
+  },
   unknownOk: {
     flag: 'unknown-ok',
     type: BOOLEAN,

@@ -107,6 +107,8 @@ export interface Results
   readonly isTest?: true;
   /** The command line of the first node, with secrets masked, if the run has started a third-party server. */
   readonly serverCommand?: string;
+  /** The signatures of a failed run, if `--known` lists all of them. */
+  readonly known?: readonly string[];
   /** How a test suite took part in the run. */
   readonly suite?: SuiteMode;
   readonly clients: number;
@@ -193,6 +195,7 @@ export type RunOutcome = Pick<
   | 'reason'
   | 'why'
   | 'weakReason'
+  | 'known'
   | 'anomalies'
   | 'again'
   | 'comparison'
@@ -213,6 +216,7 @@ export interface ResultParts {
   readonly untested?: Results['untested'];
   readonly fixedLeader?: boolean | undefined;
   readonly serverCommand?: string | undefined;
+  readonly known?: Results['known'];
 }
 
 export function makeResults(parts: ResultParts): Results {
@@ -242,7 +246,7 @@ export function makeResults(parts: ResultParts): Results {
     workload: plan.workload.name,
     system: plan.system,
     ...(plan.build !== undefined && { build: plan.build }),
-    ...given({ serverCommand: parts.serverCommand }),
+    ...given({ serverCommand: parts.serverCommand, known: parts.known }),
     protocol: plan.protocol,
     bugs: plan.bugs,
     runtime: plan.runtime,

@@ -1,12 +1,8 @@
 /** Decides how a finished run counts in a hunt, and lists its failures and features. */
 import { capitalize } from '../../base/format.ts';
 import { given } from '../../base/given.ts';
-import {
-  getSignature,
-  getSignatureAmong,
-  isCrash,
-  matchesSignature,
-} from '../../checkers/signature.ts';
+import { groupAnomalies, isKnown } from '../../checkers/known-failures.ts';
+import { getSignature, isCrash } from '../../checkers/signature.ts';
 import { findCoverage, findTrace, namesFault } from '../../checkers/steps/step-events.ts';
 import { describeCoverage, formatReplayedTrace } from '../../checkers/steps/trace-text.ts';
 import type { Anomaly, Unknown, UnknownReason, Verdict } from '../../checkers/verdict.ts';
@@ -115,9 +111,7 @@ export function classifyRun(
   return {
     class: verdict.valid === 'unknown' ? 'suspect' : verdict.valid ? 'passed' : 'failed',
     failures: [...listDifferences(verdict), ...listFailures(verdict, plan, known)].map((failure) =>
-      known.some((each) => matchesSignature(each, failure.signature))
-        ? { ...failure, status: 'known' }
-        : failure,
+      isKnown(failure.signature, known) ? { ...failure, status: 'known' } : failure,
     ),
     features: {
       workload: [plan.workload.name],
@@ -213,13 +207,7 @@ function listFailures(verdict: Verdict, plan: Plan, known: readonly string[]): R
   if (verdict.valid === true) return [];
   if (verdict.valid === 'unknown')
     return verdict.reason === NOT_ATOMIC ? [] : [toSuspicion(verdict, plan)];
-  // One bug in a transactional system causes cycles of many types, so only the first one names it.
-  const anomalies =
-    verdict.consistency === undefined
-      ? verdict.anomalies.filter(({ type }) => type !== NOT_ATOMIC)
-      : verdict.anomalies.filter((each, i) => i === 0 || isCrash(each));
-  const bySignature = Map.groupBy(anomalies, (each) => getSignatureAmong(known, each));
-  return [...bySignature].map(([signature, [first]]): RunFailure => {
+  return [...groupAnomalies(verdict, known)].map(([signature, [first]]): RunFailure => {
     const { type, why } = first as Anomaly;
     const trace = findTrace(first as Anomaly);
     const steps = trace && namesFault(trace) ? formatReplayedTrace(trace) : undefined;

@@ -1,0 +1,45 @@
+/** Decides which failures `--known` accepts, for `hermes fuzz` and `hermes hunt` alike. */
+import { toAnomaly } from './serial/check-serial.ts';
+import { NOT_ATOMIC } from './serial/serial-events.ts';
+import { getSignature, getSignatureAmong, isCrash, matchesSignature } from './signature.ts';
+import type { Anomaly, Invalid, Verdict } from './verdict.ts';
+
+/** Returns the anomalies by signature, without the differences from serial runs. */
+export function groupAnomalies(
+  { anomalies, consistency }: Invalid,
+  known: readonly string[],
+): Map<string, Anomaly[]> {
+  // One bug in a transactional system causes cycles of many types, so only the first one names it.
+  const named =
+    consistency === undefined
+      ? anomalies.filter(({ type }) => type !== NOT_ATOMIC)
+      : anomalies.filter((each, i) => i === 0 || isCrash(each));
+  return Map.groupBy(named, (each) => getSignatureAmong(known, each));
+}
+
+export function isKnown(signature: string, known: readonly string[]): boolean {
+  return known.some((each) => matchesSignature(each, signature));
+}
+
+/** Returns the signatures of a failed run if all of them are known. That of an unknown verdict is its reason. */
+export function findKnownFailures(
+  verdict: Verdict,
+  known: readonly string[] = [],
+): string[] | undefined {
+  if (verdict.valid === true || known.length === 0) return undefined;
+  const differences = verdict.comparison?.differences ?? [];
+  const signatures = new Set(differences.map((each) => getSignature(toAnomaly(each))));
+  if (verdict.valid === false)
+    for (const signature of groupAnomalies(verdict, known).keys()) signatures.add(signature);
+  else if (verdict.reason !== NOT_ATOMIC) signatures.add(verdict.reason);
+  const all = [...signatures];
+  return all.length > 0 && all.every((each) => isKnown(each, known)) ? all : undefined;
+}
+
+/** Returns the verdict with which a run counts in its batch. */
+export function acceptKnown(run: {
+  readonly valid: Verdict['valid'];
+  readonly known?: readonly string[];
+}): Pick<Verdict, 'valid'> {
+  return { valid: run.known === undefined ? run.valid : true };
+}
