@@ -31,12 +31,12 @@ export const DISK_STEPS: Words = ['steps'];
 export const REPEATED_CRASHES: Words = ['combined', 'kill', 'power', 'disk:slow'];
 /**
  * These runs have only episodes, and few kinds to begin with, which leaves the most time for the scripted ones. The first
- * has catch-ups from a snapshot, the second disk errors in a maintenance operation, and the third two lagging followers.
+ * has crashes at disk steps, the second disk errors in a maintenance operation, and the third every other catch-up.
  */
 export const SCRIPTED: readonly Words[] = [
-  ['kill:one', 'restart', 'power:minority'],
+  ['kill:one', 'power:minority'],
   ['partition:one', 'disk:[full,eio]'],
-  ['partition:one', 'kill:one'],
+  ['partition:one', 'kill:one', 'restart'],
 ];
 export const PLAIN_KINDS: Words = ['partition', 'kill', 'pause'];
 /** The presets that have episodes and no handovers. */
@@ -62,7 +62,7 @@ export function drawNemesis(source: Random, space: FaultSpace, mode: ToleratedFa
 }
 
 export function isScripted(words: Words): boolean {
-  return SCRIPTED.some(([first, second]) => words[0] === first && words[1] === second);
+  return words.length > 0 && SCRIPTED.some((each) => words.every((word, i) => word === each[i]));
 }
 
 /** Returns the default faults, or those of them that the mode tolerates. */

@@ -481,9 +481,9 @@ test('the first rounds follow store-wide operations, and repeat crashes with and
   const crashes = ['combined', 'kill', 'power', 'disk:slow'];
   expect(firsts.slice(1)).toMatchObject([
     { nemesis: [...(space.workloads[0]?.modes[0]?.faults ?? []), 'maintenance'], args: extreme },
-    { nemesis: ['kill:one', 'restart', 'power:minority'], args: extreme, nodes: 3 },
+    { nemesis: ['kill:one', 'power:minority'], args: extreme, nodes: 3 },
     { nemesis: ['partition:one', 'disk:[full,eio]'], args: extreme, nodes: 3 },
-    { nemesis: ['partition:one', 'kill:one'], args: extreme, nodes: 5 },
+    { nemesis: ['partition:one', 'kill:one', 'restart'], args: extreme, nodes: 5 },
     { nemesis: ['sweep', 'kill'], nemesisAfter: 'compact', args: extreme },
     { nemesis: ['steps'], args },
     { nemesis: crashes, args },

@@ -133,7 +133,7 @@ function listFaultRounds(
   // Two followers can lag only in a cluster of five.
   const largest = withKnobs(listExtremeKnobs(space), space.nodeCounts.at(-1));
   const scripted = (mode.scripted ?? []).flatMap((words) =>
-    draw(words.at(-1) === 'kill:one' ? largest : extreme, words),
+    draw(words.includes('restart') ? largest : extreme, words),
   );
   const stepSizes = space.steps?.nodeCounts.length ? space.steps.nodeCounts : [undefined];
   const steps = tolerates(mode, DISK_STEPS, space) ? stepSizes : [];
