@@ -56,7 +56,7 @@ export const DARK_COLORS = variables(DARK, 1);
 export const STYLE = [
   `svg{${LIGHT_COLORS};font-family:system-ui,"Segoe UI",Roboto,"DejaVu Sans",sans-serif}`,
   `@media (prefers-color-scheme:dark){svg{${DARK_COLORS}}}`,
-  'text{fill:var(--text);font-size:11px}',
+  'text{fill:var(--text);font-size:11px}.node{font-size:10.5px}',
   // An outline keeps labels legible where they cross lines.
   '.name,.label,.epoch{paint-order:stroke;stroke:var(--page);stroke-width:3px;stroke-linejoin:round}',
   '.head{font-size:16px;font-weight:600}.sub{font-size:12px;fill:var(--soft)}',

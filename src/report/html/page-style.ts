@@ -22,6 +22,7 @@ export const PAGE_STYLE = [
   'figure{margin:8px 0}figcaption{font-size:13px}figure svg{display:block;width:100%;height:auto;min-width:720px}',
   '.axis{touch-action:pan-y;cursor:crosshair}svg:focus-visible,g:focus-visible{outline:2px solid var(--line);outline-offset:2px}',
   '.dots{fill:none;stroke-width:2;stroke-linecap:round;vector-effect:non-scaling-stroke}',
+  '.zoomed .dots{stroke-width:4}',
   '.dots.ok{stroke:var(--line);opacity:.5}.dots.mismatch{stroke:var(--messages);opacity:.6}.dots.fail{stroke:var(--pause)}.dots.info{stroke:var(--partition)}',
   '.quantile{fill:none;stroke:var(--text);stroke-width:1.2;vector-effect:non-scaling-stroke}.upper{stroke-dasharray:4 2}.line{vector-effect:non-scaling-stroke}',
   '.lease,.leads{fill:var(--messages)}.joined{stroke:var(--soft);stroke-width:1}.own{font-size:8.5px;fill:var(--soft);paint-order:stroke;stroke:var(--page);stroke-width:2px}',

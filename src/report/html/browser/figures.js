@@ -36,12 +36,24 @@ for (const bar of document.querySelectorAll('.op.marked rect')) {
 for (const box of document.querySelectorAll('figure .wide')) {
   const svg = /** @type {SVGSVGElement} */ (box.querySelector('svg'));
   const names = box.querySelectorAll('text.node');
+  if (names.length === 0) continue;
+  const { width, height } = svg.viewBox.baseVal;
+  // The labels are drawn last and on a background, so that the bars pass below them.
+  const column = document.createElementNS('http://www.w3.org/2000/svg', 'g');
+  const right = Number(names[0]?.getAttribute('x')) + 4;
+  column.innerHTML = `<rect class="page label" width="${right}" height="${height}"/>`;
+  const background = /** @type {SVGElement} */ (column.firstElementChild);
+  column.append(...names);
+  svg.append(column);
+  const title = svg.querySelector('text.label[text-anchor=middle]:not([transform])');
+  svg.append(title ?? '');
   const keep = () => {
-    const at = (box.scrollLeft * svg.viewBox.baseVal.width) / svg.clientWidth;
-    for (const name of names) name.setAttribute('transform', 'translate(' + at + ' 0)');
+    const scale = width / svg.clientWidth;
+    column.setAttribute('transform', 'translate(' + box.scrollLeft * scale + ' 0)');
+    background.style.display = box.scrollLeft > 0 ? '' : 'none';
+    if (box.scrollWidth > box.clientWidth)
+      title?.setAttribute('x', String((box.scrollLeft + box.clientWidth / 2) * scale));
   };
-  if (names.length > 0) {
-    box.addEventListener('scroll', keep);
-    keep();
-  }
+  box.addEventListener('scroll', keep);
+  keep();
 }

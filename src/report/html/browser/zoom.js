@@ -87,6 +87,7 @@ function enableZoom(svg) {
     /** @param {number} x */
     const at = (x) => left + (x - left - shift) * k;
     const whole = k < 1.0001;
+    svg.classList.toggle('zoomed', !whole);
     for (const { e, tag, timed, x, w } of moved) {
       if (timed) {
         setVisible(e, whole);
@@ -99,7 +100,9 @@ function enableZoom(svg) {
         );
       } else if (tag === 'rect') {
         const a = Math.max(left, at(x));
-        const b = Math.min(right, at(x + w));
+        // The gap that separates adjacent faults must not grow, or it would look like a pause between them.
+        const limit = Number(e.parentElement?.dataset.limit);
+        const b = Math.min(right, Math.abs(limit - 1 - x - w) < 0.2 ? at(limit) - 1 : at(x + w));
         setVisible(e, b >= a);
         setAttributes(e, { x: a, width: Math.max(0, b - a) });
       } else {

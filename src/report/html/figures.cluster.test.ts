@@ -1,0 +1,59 @@
+/** Zooms and scrolls the charts of a report in Chromium. */
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import type { Browser, Page } from 'playwright-core';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { start } from '../../cli/start.case.ts';
+import { testDirectory } from '../../history/directory.case.ts';
+import { launchBrowser } from '../../web/playground/browser.case.ts';
+
+let browser: Browser;
+beforeAll(async () => {
+  browser = await launchBrowser();
+});
+afterAll(async () => browser?.close());
+
+async function openReport(flags: string, width: number): Promise<Page> {
+  const store = testDirectory();
+  await start(`fuzz --runtime sim --nodes 3 --store ${store} ${flags}`.split(' ')).ended;
+  const page = await browser.newPage({ viewport: { width, height: 900 } });
+  await page.goto(pathToFileURL(join(store, 'latest/report.html')).href);
+  return page;
+}
+
+test('a zoomed chart has larger dots, whole labels, and no gap between adjacent partitions', async () => {
+  const page = await openReport('--protocol raft --seed 1', 1100);
+  const chart = page.locator('svg.zoomable');
+  await chart.focus();
+  for (const key of ['+', '+', ...Array<string>(5).fill('ArrowLeft')]) await chart.press(key);
+  const measured = await chart.evaluate((svg) => {
+    const measure = (selector: string) =>
+      [...svg.querySelectorAll<SVGGraphicsElement>(selector)].map((each) => each.getBBox());
+    const bars = measure('rect.bar.partition[visibility=visible]');
+    const gaps = bars.slice(1).map(({ x }, i) => x - bars[i]!.x - bars[i]!.width);
+    return {
+      dot: getComputedStyle(svg.querySelector('.dots.ok')!).strokeWidth,
+      left: Math.min(...measure('text.node').map(({ x }) => x)),
+      gap: Math.min(...gaps.map(Math.abs)),
+    };
+  });
+  expect(measured.dot).toBe('4px');
+  expect(measured.left).toBeGreaterThanOrEqual(0);
+  expect(measured.gap).toBeLessThan(1.5);
+});
+
+test('no bar covers the label of a row on a narrow screen', async () => {
+  const page = await openReport('--protocol abd --bug blind-timestamp --ops 200 --seed 1', 390);
+  const figure = page.locator('svg.window').first();
+  await figure.scrollIntoViewIfNeeded();
+  const covering = await figure.evaluate(async (svg) => {
+    svg.parentElement!.scrollLeft = 200;
+    await new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve)));
+    return [...svg.querySelectorAll('text.node')].map((label) => {
+      const { right, bottom } = label.getBoundingClientRect();
+      const top = document.elementFromPoint(right + 1, bottom - 3);
+      return top?.parentNode === label.parentNode && top?.getAttribute('class');
+    });
+  });
+  expect(new Set(covering)).toEqual(new Set(['page label']));
+});
