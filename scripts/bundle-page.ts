@@ -38,6 +38,16 @@ const PRECOMPUTED: Readonly<Record<string, () => Promise<string>>> = {
     const { FINDING_STORIES } = await import('../src/web/playground/watch/findings.ts');
     return `export const FINDING_STORIES = ${JSON.stringify(FINDING_STORIES)};`;
   },
+  'virtual:check-flags': async () => {
+    const { default: command } = await import('../commands/check.ts');
+    const entries = Object.entries(command.flags).map(async ([name, flag]) => {
+      // Only its parser shows that a flag is an integer.
+      const value: unknown = await flag.parse('1' as never, {} as never, flag as never);
+      return [name, { ...flag, description: undefined, isInteger: typeof value === 'number' }];
+    });
+    const definitions: unknown = Object.fromEntries(await Promise.all(entries));
+    return `export const DEFINITIONS = ${JSON.stringify(definitions)};`;
+  },
 };
 const PRECOMPUTED_PREFIX = '\0finished:';
 

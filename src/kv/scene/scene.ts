@@ -53,6 +53,19 @@ export interface Scene {
   readonly recorded?: RecordedTrace | undefined;
 }
 
+const PARTS = [
+  'protocol',
+  'revision',
+  'nodes',
+  'seed',
+  'mode',
+  'bug',
+  'rules',
+  'do',
+  'run',
+  'told',
+];
+
 export const MIN_SCENE_NODES = 2;
 export const MAX_SCENE_NODES = 7;
 
@@ -85,14 +98,22 @@ function formatIntervention(intervention: Intervention): string {
 /** Parses the text form of a scene. Throws a `UserError` that quotes the invalid part. */
 export function parseScene(text: string): Scene {
   const parts = new Map(
-    text.split('&').map((part) => {
-      const separatorIndex = part.indexOf('=');
-      return [
-        part.slice(0, separatorIndex),
-        decodeURIComponent(part.slice(separatorIndex + 1)),
-      ] as const;
-    }),
+    text
+      .split('&')
+      .filter(Boolean)
+      .map((part) => {
+        const separatorIndex = part.indexOf('=');
+        return [
+          part.slice(0, separatorIndex),
+          decodeURIComponent(part.slice(separatorIndex + 1)),
+        ] as const;
+      }),
   );
+  if ([...parts.keys()].some((part) => !PARTS.includes(part)))
+    throw new UserError(
+      'The link is incomplete or damaged.',
+      'Make sure that you copied all of it.',
+    );
   const acts = (parts.get('do') ?? '').split(',').filter(Boolean).map(parseIntervention);
   const traceText = parts.get('told');
   if (traceText !== undefined) return parseRecordedScene(traceText);

@@ -12,29 +12,30 @@ export function useDroppedFile(onFile: (dropped: DroppedFile) => void): void {
   useEffect(() => {
     onFileRef.current = onFile;
   });
-  useEffect(() => {
-    const handleTransfer = (data: DataTransfer | null, name: string): void => {
-      const [file] = data?.files ?? [];
-      const text = data?.getData('text') ?? '';
-      if (file !== undefined) onFileRef.current({ name: file.name, file });
-      else if (text !== '') onFileRef.current({ name, file: new Blob([text]) });
-    };
-    const onDragOver = (event: DragEvent): void => event.preventDefault();
-    const drop = (event: DragEvent): void => {
-      event.preventDefault();
-      handleTransfer(event.dataTransfer, 'dropped.txt');
-    };
-    const paste = (event: ClipboardEvent): void => {
-      if (!(event.target instanceof HTMLInputElement))
-        handleTransfer(event.clipboardData, 'pasted.txt');
-    };
-    addEventListener('dragover', onDragOver);
-    addEventListener('drop', drop);
-    addEventListener('paste', paste);
-    return () => {
-      removeEventListener('dragover', onDragOver);
-      removeEventListener('drop', drop);
-      removeEventListener('paste', paste);
-    };
-  }, []);
+  useEffect(() => listenForFiles(window, (dropped) => onFileRef.current(dropped)), []);
+}
+
+/** Returns the function that stops listening. The events of a frame do not reach the page, so it needs its own listeners. */
+export function listenForFiles(target: Window, onFile: (dropped: DroppedFile) => void): () => void {
+  const handleTransfer = (data: DataTransfer | null, name: string): void => {
+    const [file] = data?.files ?? [];
+    const text = data?.getData('text') ?? '';
+    if (file !== undefined) onFile({ name: file.name, file });
+    else if (text !== '') onFile({ name, file: new Blob([text]) });
+  };
+  const onDragOver = (event: DragEvent): void => event.preventDefault();
+  const drop = (event: DragEvent): void => {
+    event.preventDefault();
+    handleTransfer(event.dataTransfer, 'dropped.txt');
+  };
+  const paste = (event: ClipboardEvent): void => {
+    if ((event.target as Element | null)?.tagName !== 'INPUT')
+      handleTransfer(event.clipboardData, 'pasted.txt');
+  };
+  const listening = new AbortController();
+  const { signal } = listening;
+  target.addEventListener('dragover', onDragOver, { signal });
+  target.addEventListener('drop', drop, { signal });
+  target.addEventListener('paste', paste, { signal });
+  return () => listening.abort();
 }

@@ -1,11 +1,13 @@
 /** Tests the playground in a real browser: it must agree with `hermes check` and make no network requests. */
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { launchBrowser } from './browser.case.ts';
+import { packScene } from '../../kv/scene/scene-link.ts';
+import { BUG_SCENES } from './watch/bug-scenes.ts';
 import { FINDING_STORIES } from './watch/findings.ts';
 import { STORIES } from './watch/stories.ts';
 import type { CheckDocument } from '../../checkers/analyze/check-document.ts';
@@ -47,6 +49,85 @@ test('reports an invalid history as hermes check does, also when it is gzipped',
   expect(text).toContain('invalid: key');
   for (const { why } of anomalies) expect(text.replaceAll(/\s+/g, ' ')).toContain(why);
   expect(text).toContain('hermes check mine.jsonl.gz');
+});
+
+test.each([
+  ['--consistency-models serializable --consistency-models read-committed', 'invalid'],
+  ['--expect=read-committed', 'valid'],
+  ["--expect 'read-committed' --expect serializable --require-proof", 'invalid'],
+  ['--expect serializable --consistency-models serializable', 'error'],
+  ['--algorithm wgl --algorithm zones', 'error'],
+  ['--total-amount many', 'error'],
+  ['--model', 'error'],
+])('%s gives the same result as in hermes check: %s', async (flags, expected) => {
+  const file = `${root}src/web/playground/check/examples/on-call.edn`;
+  const command = `"${process.execPath}" bin/run.js check "${file}" --no-report ${flags}`;
+  const { status } = spawnSync(command, { cwd: root, shell: true });
+  expect(['valid', 'invalid'][status ?? -1] ?? 'error').toBe(expected);
+  await page.reload();
+  await page.getByLabel('Flags').fill(flags);
+  await page.locator('input[type=file]').setInputFiles(file);
+  if (expected === 'error') await page.getByRole('alert').waitFor();
+  else expect(await readVerdict()).toBe(expected);
+});
+
+async function readVerdict(): Promise<string | undefined> {
+  const heading = await page.frameLocator('iframe.report').locator('h1').innerText();
+  return /\b(?:in)?valid\b/i.exec(heading)?.[0].toLowerCase();
+}
+
+const READ_OF_ZERO = [
+  { process: 0, type: 'invoke', f: 'read', value: null },
+  { process: 0, type: 'ok', f: 'read', value: 0 },
+  { process: 0, type: 'invoke', f: 'write', value: 1 },
+  { process: 0, type: 'ok', f: 'write', value: 1 },
+]
+  .map((event) => `${JSON.stringify(event)}\n`)
+  .join('');
+
+test('keeps the flags and the verdict while the other view is shown', async () => {
+  await page.reload();
+  await checkInPage('init.jsonl', Buffer.from(READ_OF_ZERO), '--init 0');
+  await page.getByRole('link', { name: 'Watch a store break' }).click();
+  await page.getByRole('link', { name: 'Check a history' }).click();
+  expect(await page.getByLabel('Flags').inputValue()).toBe('--init 0');
+  expect(await readVerdict()).toBe('valid');
+});
+
+test('checks a history that is pasted into the report of another', async () => {
+  await page.reload();
+  await checkInPage('init.jsonl', Buffer.from(READ_OF_ZERO), '--init 0');
+  const report = page.frameLocator('iframe.report');
+  await report.locator('h1').evaluate(
+    (heading, text) => {
+      const clipboardData = new DataTransfer();
+      clipboardData.setData('text', text);
+      heading.dispatchEvent(new ClipboardEvent('paste', { clipboardData, bubbles: true }));
+    },
+    READ_OF_ZERO.replace('"value":0', '"value":7'),
+  );
+  await report.getByText('hermes check pasted.txt --init 0').waitFor();
+  expect(await readVerdict()).toBe('invalid');
+});
+
+test('choosing a bug shows its violation, and the URL follows every choice', async () => {
+  await page.goto(`file://${root}dist/page.html`);
+  const rules = page.getByLabel('Rules');
+  await page.getByLabel('Faster').click({ clickCount: 4 });
+  for (const bug of ['', 'no-tie-break', '', 'commit-before-all-acks']) {
+    await rules.selectOption(bug);
+    await expect.poll(() => /bug=([\w-]+)|$/.exec(page.url())?.[1] ?? '').toBe(bug);
+    if (bug !== '') await page.getByText('A client observed a violation').waitFor();
+  }
+  expect(await rules.locator('optgroup option').count()).toBe(
+    Object.keys(BUG_SCENES['hermes']!).length,
+  );
+});
+
+test('a truncated link is an error', async () => {
+  const packed = await packScene(FINDING_STORIES[0]!.scene);
+  await page.goto(`file://${root}dist/page.html#${packed.slice(0, -20)}`);
+  await page.getByText('This URL does not contain a valid scene').waitFor();
 });
 
 /** Returns the text of the steps up to the current one. */
@@ -97,7 +178,7 @@ test('shows the same states backwards and forwards, and records actions in the U
   expect(await shown()).toEqual(before);
 });
 
-test('plays the messages of a Maelstrom test', async () => {
+test('plays the messages of a Maelstrom test, until a link is opened', async () => {
   const body = { type: 'gossip', value: 7 };
   const journal = [
     { at: 10, type: 'send', id: 0, message: { src: 'n1', dest: 'n2', body } },
@@ -110,6 +191,8 @@ test('plays the messages of a Maelstrom test', async () => {
   await page.getByText('A recorded run, step by step').waitFor();
   await page.getByRole('slider', { name: 'Step' }).fill('2');
   expect(await story()).toContain('n2 receives gossip 7 from n1');
+  await page.goto(`file://${root}dist/page.html#protocol=raft&nodes=3&seed=4`);
+  await page.getByText('Watch a database work, and break it').waitFor();
 });
 
 test('plays an embedded Maelstrom test up to its first problem and shows its partitions', async () => {

@@ -1,6 +1,7 @@
-/** The root component, which selects the Watch or Check view from the URL fragment. */
+/** The root component. It selects the Watch or Check view from the URL fragment, and holds the state that outlives a view. */
 import { useEffect, useState } from 'preact/hooks';
 import { CheckView } from './check/check-view.tsx';
+import { useCheck } from './check/use-check.ts';
 import { unpackScene } from '../../kv/scene/scene-link.ts';
 import { type DroppedFile, useDroppedFile } from './dropped-file.ts';
 import type { Scene } from '../../kv/scene/scene.ts';
@@ -16,16 +17,18 @@ export function Page() {
   }, []);
   const isCheckView = address === 'check';
   const text = useScene(address);
-  const [droppedFile, setDroppedFile] = useState<DroppedFile>();
+  const check = useCheck();
   const [story, setStory] = useState<Scene | undefined>(readEmbeddedRecording);
   const handleFile = (file: DroppedFile): void => {
     void loadRecording(file).then((scene) => {
       setStory(scene);
-      if (scene === undefined) setDroppedFile(file);
+      if (scene === undefined) check.begin(file);
       location.hash = scene === undefined ? 'check' : '';
     });
   };
   useDroppedFile(handleFile);
+  // The scene of a link takes precedence over an earlier file.
+  const shown = address === '' ? story : undefined;
   return (
     <>
       <header class="top">
@@ -41,10 +44,10 @@ export function Page() {
       </header>
       <main>
         {isCheckView ? (
-          <CheckView input={droppedFile} onInput={handleFile} />
+          <CheckView check={check} onInput={handleFile} />
         ) : (
           text !== undefined && (
-            <WatchView key={story?.recorded?.title ?? text} text={text} story={story} />
+            <WatchView key={shown?.recorded?.title ?? text} text={text} story={shown} />
           )
         )}
       </main>

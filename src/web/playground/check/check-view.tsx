@@ -1,29 +1,17 @@
 /** The Check view. A dropped, pasted or selected history is checked in a worker and shown as a report. */
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useRef } from 'preact/hooks';
 import { count } from '../../../base/format.ts';
-import type { DroppedFile } from '../dropped-file.ts';
+import { type DroppedFile, listenForFiles } from '../dropped-file.ts';
 import { EXAMPLES } from './examples.ts';
-import { type Check, type CheckState, useCheck } from './use-check.ts';
+import type { Check, CheckState } from './use-check.ts';
 
 interface CheckProps {
-  /** The dropped or pasted file, if any. */
-  readonly input: DroppedFile | undefined;
+  readonly check: Check;
   onInput(input: DroppedFile): void;
 }
 
-export function CheckView({ input: droppedFile, onInput }: CheckProps) {
-  const check = useCheck();
-  const [flags, setFlags] = useState('');
-  const startCheck = (name: string, file: Blob, checkFlags = flags): void =>
-    check.begin({ name, file, flags: checkFlags });
-  const startCheckRef = useRef(startCheck);
-  useEffect(() => {
-    startCheckRef.current = startCheck;
-  });
-  useEffect(() => {
-    if (droppedFile !== undefined) startCheckRef.current(droppedFile.name, droppedFile.file);
-  }, [droppedFile]);
-  const { state } = check;
+export function CheckView({ check, onInput }: CheckProps) {
+  const { state, flags, setFlags } = check;
   return (
     <>
       <section class={state.is === 'idle' ? 'drop' : 'drop small'} aria-label="A history">
@@ -57,8 +45,7 @@ export function CheckView({ input: droppedFile, onInput }: CheckProps) {
               spellcheck={false}
               onInput={({ currentTarget }) => setFlags(currentTarget.value)}
               onKeyDown={({ key }) => {
-                if (key === 'Enter' && state.is !== 'idle')
-                  startCheck(state.request.name, state.request.file);
+                if (key === 'Enter' && state.is !== 'idle') check.begin(state.request);
               }}
             />
           </label>
@@ -68,16 +55,15 @@ export function CheckView({ input: droppedFile, onInput }: CheckProps) {
           <b>Nothing is uploaded</b>: this page cannot make network requests and works offline.
         </p>
         <Examples
-          onChoose={({ name, text, flags: checkFlags }) => {
-            setFlags(checkFlags);
-            startCheck(name, new Blob([text]), checkFlags);
-          }}
+          onChoose={({ name, text, flags: own }) =>
+            check.begin({ name, file: new Blob([text]) }, own)
+          }
         />
       </section>
       <div aria-live="polite">
         <Progress check={check} />
       </div>
-      {state.is === 'done' && <Report state={state} />}
+      {state.is === 'done' && <Report state={state} onInput={onInput} />}
     </>
   );
 }
@@ -144,7 +130,11 @@ function describeProgress({ request, progress }: Extract<CheckState, { is: 'busy
     : { text: `checking ${request.name}` };
 }
 
-function Report({ state }: { readonly state: Extract<CheckState, { is: 'done' }> }) {
+interface ReportProps extends Pick<CheckProps, 'onInput'> {
+  readonly state: Extract<CheckState, { is: 'done' }>;
+}
+
+function Report({ state, onInput }: ReportProps) {
   const { html, took, request } = state;
   return (
     <>
@@ -157,7 +147,7 @@ function Report({ state }: { readonly state: Extract<CheckState, { is: 'done' }>
           Save this report
         </a>
       </p>
-      <ReportFrame html={html} />
+      <ReportFrame html={html} onInput={onInput} />
     </>
   );
 }
@@ -168,7 +158,7 @@ function reportFileName(name: string): string {
 }
 
 /** Shows a report in an iframe that grows to fit its content, so that the page scrolls instead of the frame. */
-function ReportFrame({ html }: { readonly html: string }) {
+function ReportFrame({ html, onInput }: { readonly html: string } & Pick<CheckProps, 'onInput'>) {
   const frame = useRef<HTMLIFrameElement>(null);
   useEffect(() => {
     const element = frame.current;
@@ -179,6 +169,7 @@ function ReportFrame({ html }: { readonly html: string }) {
       if (root !== undefined) element.style.height = `${root.offsetHeight}px`;
     };
     const loaded = (): void => {
+      if (element.contentWindow !== null) listenForFiles(element.contentWindow, onInput);
       observer?.disconnect();
       observer = new ResizeObserver(fit);
       if (element.contentDocument !== null)

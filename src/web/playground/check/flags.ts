@@ -1,52 +1,63 @@
-/** Parses the `hermes check` flags typed into the page's text field. */
+/** Parses the flags in the page's text field by the definitions of `hermes check`, because oclif needs Node. */
+import { DEFINITIONS } from 'virtual:check-flags';
 import { didYouMean } from '../../../base/nearest.ts';
 import { UserError } from '../../../base/user-error.ts';
 import { parseColumnMap } from '../../../history/import/importer.ts';
 import { type CheckFlags, toCheckJob } from '../../../report/check-flags.ts';
 import type { CheckJob } from '../../../checkers/analyze/check-types.ts';
 
-const CHOICES: Readonly<Record<string, readonly string[]>> = {
-  algorithm: ['auto', 'zones', 'frontier', 'wgl', 'linear', 'competition'],
-  independent: ['auto', 'yes', 'no'],
-  'nil-read': ['any', 'unset'],
-  'failed-cas': ['ignore', 'observed'],
-  'timed-out': ['failed', 'unknown'],
-};
-const LISTS = ['checker', 'consistency-models'];
-const SWITCHES = ['wfr-keys', 'sequential-keys', 'linearizable-keys'];
-const KNOWN_FLAGS = [...Object.keys(CHOICES), 'model', ...LISTS, 'init', 'map', ...SWITCHES];
+/** These concern files, threads, limits and the terminal. */
+const UNAVAILABLE =
+  /^(?:log-pattern|join|check-.*|steps|workers|verdict-only|report|open|verify|store)$/;
+const NAMES = Object.keys(DEFINITIONS).filter((name) => !UNAVAILABLE.test(name));
 
-/** Builds a check job. Throws a `UserError` on an unknown flag. */
+/** Builds a check job. Throws a `UserError` for flags that the command would reject, or that the page cannot apply. */
 export function buildJob(path: string, text: string): CheckJob {
-  const parsed = parse(text);
-  const map = parsed.get('map');
-  const values = [...parsed].map(([name, value]) => [name, parseValue(name, value)]);
-  const flags = { algorithm: 'auto', ...Object.fromEntries(values) } as CheckFlags;
-  return { path, ...toCheckJob(flags), map: map === undefined ? undefined : parseColumnMap(map) };
+  const given = Map.groupBy(splitFlags(text), ([name]) => name);
+  const defaults = NAMES.map((name) => [name, DEFINITIONS[name]?.default]);
+  const values = [...given].map(([name, same]) => {
+    const other = DEFINITIONS[name]?.exclusive?.find((each) => given.has(each));
+    if (other !== undefined) throw new UserError(`--${name} cannot be combined with --${other}.`);
+    return [
+      name,
+      parseValues(
+        name,
+        same.map(([, value]) => value),
+      ),
+    ];
+  });
+  const flags = Object.fromEntries([...defaults, ...values]) as CheckFlags & { map?: string[] };
+  return { path, ...toCheckJob(flags), map: flags.map && parseColumnMap(flags.map.join()) };
 }
 
-/** Parses `--name value` and `--name=value` with shell-style quoting. */
-function parse(text: string): Map<string, string> {
-  const flagValues = new Map<string, string>();
-  let rest = text.trim();
-  while (rest !== '') {
-    const flag = /^--([\w-]+)(?:(?:=|\s+)(?!--)('[^']*'|"[^"]*"|\S+))?\s*/.exec(rest);
+/** Splits `--name value` and `--name=value` with shell-style quoting. */
+function splitFlags(text: string): [name: string, value: string | undefined][] {
+  const flags: [string, string | undefined][] = [];
+  for (let rest = text.trim(); rest !== '';) {
+    const flag = /^--([\w-]+)(?:(?:=|\s+)(?!--)((?:'[^']*'|"[^"]*"|\S)+))?\s*/.exec(rest);
     const name = flag?.[1] ?? '';
-    if (flag === null || !KNOWN_FLAGS.includes(name))
+    if (flag === null || !NAMES.includes(name))
       throw new UserError(
-        `Unknown flag ${rest.split(/\s/)[0]}.`,
-        `${didYouMean(name, KNOWN_FLAGS)}Supported flags: ${KNOWN_FLAGS.map((known) => `--${known}`).join(', ')}.`,
+        `The page has no flag ${rest.split(/\s/)[0]}.`,
+        `${didYouMean(name, NAMES)}Supported flags: ${NAMES.map((known) => `--${known}`).join(', ')}.`,
       );
-    flagValues.set(name, (flag[2] ?? '').replace(/^(['"])(.*)\1$/s, '$2'));
+    flags.push([name, flag[2]?.replaceAll(/(['"])(.*?)\1/gs, '$2')]);
     rest = rest.slice(flag[0].length);
   }
-  return flagValues;
+  return flags;
 }
 
-function parseValue(name: string, text: string): string | readonly string[] | true {
-  if (SWITCHES.includes(name)) return true;
-  if (LISTS.includes(name)) return [text];
-  const choices = CHOICES[name];
-  if (choices === undefined || choices.includes(text)) return text;
-  throw new UserError(`Invalid --${name} "${text}".`, `Choose ${choices.join(', ')}.`);
+function parseValues(name: string, texts: readonly (string | undefined)[]): unknown {
+  const { type, multiple, options, isInteger } = DEFINITIONS[name] ?? {};
+  const [text] = texts;
+  if (texts.some((each) => (each === undefined) !== (type === 'boolean')))
+    throw new UserError(`--${name} ${type === 'boolean' ? 'takes no' : 'needs a'} value.`);
+  if (text === undefined) return true;
+  if (multiple) return texts;
+  if (texts.length > 1) throw new UserError(`--${name} can be given only once.`);
+  if (options?.includes(text) === false)
+    throw new UserError(`Invalid --${name} "${text}".`, `Choose ${options.join(', ')}.`);
+  if (isInteger && !/^-?\d+$/.test(text))
+    throw new UserError(`Invalid --${name} "${text}": expected an integer.`);
+  return isInteger ? Number(text) : text;
 }

@@ -2,6 +2,7 @@
 import { useRef, useState } from 'preact/hooks';
 import { duration } from '../../../base/format.ts';
 import type { CheckProgress } from '../../../checkers/linearizable.ts';
+import type { DroppedFile } from '../dropped-file.ts';
 import type { CheckRequest, VerdictSummary } from './check-file.ts';
 import type { WorkerMessage } from './worker.ts';
 
@@ -24,21 +25,31 @@ export type CheckState =
 
 export interface Check {
   readonly state: CheckState;
-  begin(request: CheckRequest): void;
+  /** The text of the flags, which applies to every later check. */
+  readonly flags: string;
+  setFlags(flags: string): void;
+  /** `flags` replace the current ones. */
+  begin(file: DroppedFile, flags?: string): void;
   /** Cancels the check by terminating its worker. */
   stop(): void;
 }
 
 export function useCheck(): Check {
   const [state, setState] = useState<CheckState>({ is: 'idle' });
+  const [flags, setFlagsState] = useState('');
+  // A file is read before it is checked, and must get the flags of that later moment.
+  const flagsRef = useRef(flags);
+  const setFlags = (text: string): void => setFlagsState((flagsRef.current = text));
   const workerRef = useRef<Worker>(undefined);
   const stop = (): void => {
     workerRef.current?.terminate();
     workerRef.current = undefined;
     setState({ is: 'idle' });
   };
-  const begin = (request: CheckRequest): void => {
+  const begin = ({ name, file }: DroppedFile, text = flagsRef.current): void => {
     stop();
+    setFlags(text);
+    const request = { name, file, flags: text };
     const startedAt = performance.now();
     const worker = startWorker();
     workerRef.current = worker;
@@ -51,7 +62,7 @@ export function useCheck(): Check {
     );
     worker.postMessage(request);
   };
-  return { state, begin, stop };
+  return { state, flags, setFlags, begin, stop };
 }
 
 function nextState(message: WorkerMessage, request: CheckRequest, startedAt: number): CheckState {

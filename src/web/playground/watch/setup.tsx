@@ -2,11 +2,16 @@
 import type { ComponentChildren } from 'preact';
 import { loadProtocol, PROTOCOL_NAMES } from '../../../kv/protocols/protocols.ts';
 import { MIN_SCENE_NODES, MAX_SCENE_NODES, type Scene } from '../../../kv/scene/scene.ts';
+import { BUG_SCENE_NODES, BUG_SCENES } from './bug-scenes.ts';
 
 interface SetupProps {
   readonly scene: Scene;
-  onChange(scene: Scene): void;
+  /** `from` is the step at which the playback begins. */
+  onChange(scene: Scene, from?: number): void;
 }
+
+/** The scene of a bug begins this many steps before its violation. */
+const LEAD_STEPS = 15;
 
 export function Setup({ scene, onChange }: SetupProps) {
   const protocol = loadProtocol(scene.protocol);
@@ -14,16 +19,28 @@ export function Setup({ scene, onChange }: SetupProps) {
   const isPublished = published.length > 0 && published.every((bug) => scene.bugs.includes(bug));
   const bug = isPublished ? '' : (scene.bugs[0] ?? '');
   const nodes = scene.nodes || 3;
-  const change = (part: Partial<Scene>): void =>
-    onChange({
-      ...scene,
-      nodes,
-      acts: [],
-      revision: undefined,
-      run: undefined,
-      recorded: undefined,
-      ...part,
-    });
+  const change = (part: Partial<Scene>, from?: number): void =>
+    onChange(
+      {
+        ...scene,
+        nodes,
+        acts: [],
+        revision: undefined,
+        run: undefined,
+        recorded: undefined,
+        ...part,
+      },
+      from,
+    );
+  const examples = BUG_SCENES[scene.protocol] ?? {};
+  const chooseRules = (name: string): void => {
+    const example = examples[name];
+    if (example === undefined)
+      return change({ bugs: name === PUBLISHED ? published : name === '' ? [] : [name] });
+    const shown = { bugs: [name], nodes: BUG_SCENE_NODES, seed: example.seed, mode: undefined };
+    change(shown, Math.max(0, example.wrong - LEAD_STEPS));
+  };
+  const offered = protocol?.bugs.filter(({ name }) => name in examples || name === bug) ?? [];
   const defaultMode = protocol?.modes[0]?.name;
   const about = protocol?.bugs.find(({ name }) => name === bug)?.breaks;
   return (
@@ -63,20 +80,16 @@ export function Setup({ scene, onChange }: SetupProps) {
           </Choice>
         )}
         {protocol !== undefined && (
-          <Choice
-            name="Rules"
-            value={isPublished ? PUBLISHED : bug}
-            onChange={(name) =>
-              change({ bugs: name === PUBLISHED ? published : name === '' ? [] : [name] })
-            }
-          >
+          <Choice name="Rules" value={isPublished ? PUBLISHED : bug} onChange={chooseRules}>
             <option value="">correct</option>
             {protocol.published !== undefined && option(PUBLISHED)}
-            <optgroup label="With an injected bug">
-              {protocol.bugs.map(({ name, id }) => (
-                <option key={name} value={name}>{`${id} ${name}`}</option>
-              ))}
-            </optgroup>
+            {offered.length > 0 && (
+              <optgroup label="With an injected bug">
+                {offered.map(({ name, id }) => (
+                  <option key={name} value={name}>{`${id} ${name}`}</option>
+                ))}
+              </optgroup>
+            )}
           </Choice>
         )}
       </p>

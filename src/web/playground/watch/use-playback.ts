@@ -26,7 +26,7 @@ export interface Play {
   /** Changes the speed by one level. */
   changeSpeed(by: 1 | -1): void;
   perform(action: UserAction): void;
-  begin(scene: Scene): void;
+  begin(scene: Scene, from?: number): void;
   /** Advances playback by `seconds` and returns the fractional position, whose integer part is `at`. */
   move(seconds: number): number;
 }
@@ -101,7 +101,7 @@ export function usePlayback(first: Scene, autoplay: boolean): Play {
       show(playScene({ ...stage.scene, acts }, { stage, same: at }), at, playing);
       if (!playing) setAt(at + 1);
     },
-    begin: (scene) => show(playScene(scene), 0, true),
+    begin: (scene, from = 0) => show(playScene(scene), from, true),
   };
 }
 

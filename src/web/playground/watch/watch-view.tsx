@@ -19,7 +19,7 @@ import { Verdict } from './verdict.tsx';
 interface WatchProps {
   /** The scene from the URL fragment. If it is empty, the default example scene plays. */
   readonly text: string;
-  /** A scene loaded from a file, which takes precedence over the URL fragment. */
+  /** A scene loaded from a file, which replaces the default one. */
   readonly story?: Scene | undefined;
 }
 
@@ -27,19 +27,18 @@ export function WatchView({ text, story }: WatchProps) {
   const [{ scene, problem }] = useState(() => (story ? { scene: story } : parseFragment(text)));
   const play = usePlayback(scene, !matchMedia('(prefers-reduced-motion: reduce)').matches);
   const [chosen, setChosen] = useState<SceneSelection>();
-  // A recorded run is too long for a URL.
-  const serialized = play.stage.scene === story ? text : formatScene(play.stage.scene);
+  const current = play.stage.scene;
   useEffect(() => {
-    // The URL stays short until the user changes something.
-    if (serialized === text || (text === '' && serialized === STORIES[0]?.scene)) return undefined;
+    // The URL stays as it is until the user changes something. A recorded run would be too long for it.
+    if (current === scene) return undefined;
     let isStale = false;
-    void packScene(serialized).then((packed) => {
+    void packScene(formatScene(current)).then((packed) => {
       if (!isStale) history.replaceState(null, '', `#${packed}`);
     });
     return () => {
       isStale = true;
     };
-  }, [serialized, text]);
+  }, [current, scene]);
   useKeys(play);
   return (
     <>
