@@ -26,34 +26,35 @@ test('a zoomed chart has larger dots, whole labels, and no gap between adjacent 
   const chart = page.locator('svg.zoomable');
   await chart.focus();
   for (const key of ['+', '+', ...Array<string>(5).fill('ArrowLeft')]) await chart.press(key);
-  const measured = await chart.evaluate((svg) => {
-    const measure = (selector: string) =>
-      [...svg.querySelectorAll<SVGGraphicsElement>(selector)].map((each) => each.getBBox());
+  const measured = await page.evaluate<Record<string, unknown>>(`{
+    const svg = document.querySelector('svg.zoomable');
+    const measure = (selector) => [...svg.querySelectorAll(selector)].map((each) => each.getBBox());
     const bars = measure('rect.bar.partition[visibility=visible]');
-    const gaps = bars.slice(1).map(({ x }, i) => x - bars[i]!.x - bars[i]!.width);
-    return {
-      dot: getComputedStyle(svg.querySelector('.dots.ok')!).strokeWidth,
+    const gaps = bars.slice(1).map(({ x }, i) => x - bars[i].x - bars[i].width);
+    ({
+      dot: getComputedStyle(svg.querySelector('.dots.ok')).strokeWidth,
       left: Math.min(...measure('text.node').map(({ x }) => x)),
       gap: Math.min(...gaps.map(Math.abs)),
-    };
-  });
-  expect(measured.dot).toBe('4px');
-  expect(measured.left).toBeGreaterThanOrEqual(0);
-  expect(measured.gap).toBeLessThan(1.5);
+    });
+  }`);
+  expect(measured['dot']).toBe('4px');
+  expect(measured['left']).toBeGreaterThanOrEqual(0);
+  expect(measured['gap']).toBeLessThan(1.5);
 });
 
 test('no bar covers the label of a row on a narrow screen', async () => {
   const page = await openReport('--protocol abd --bug blind-timestamp --ops 200 --seed 1', 390);
   const figure = page.locator('svg.window').first();
   await figure.scrollIntoViewIfNeeded();
-  const covering = await figure.evaluate(async (svg) => {
-    svg.parentElement!.scrollLeft = 200;
+  const covering = await page.evaluate<unknown[]>(`(async () => {
+    const svg = document.querySelector('svg.window');
+    svg.parentElement.scrollLeft = 200;
     await new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve)));
     return [...svg.querySelectorAll('text.node')].map((label) => {
       const { right, bottom } = label.getBoundingClientRect();
       const top = document.elementFromPoint(right + 1, bottom - 3);
-      return top?.parentNode === label.parentNode && top?.getAttribute('class');
+      return top.parentNode === label.parentNode && top.getAttribute('class');
     });
-  });
+  })()`);
   expect(new Set(covering)).toEqual(new Set(['page label']));
 });

@@ -169,7 +169,6 @@ function ReportFrame({ html, onInput }: { readonly html: string } & Pick<CheckPr
       if (root !== undefined) element.style.height = `${root.offsetHeight}px`;
     };
     const loaded = (): void => {
-      if (element.contentWindow !== null) listenForFiles(element.contentWindow, onInput);
       observer?.disconnect();
       observer = new ResizeObserver(fit);
       if (element.contentDocument !== null)
@@ -182,5 +181,9 @@ function ReportFrame({ html, onInput }: { readonly html: string } & Pick<CheckPr
       observer?.disconnect();
     };
   }, []);
-  return <iframe ref={frame} class="report" title="Check report" srcdoc={html} />;
+  const listen = (): void => {
+    const inner = frame.current?.contentWindow;
+    if (inner) listenForFiles(inner, onInput);
+  };
+  return <iframe ref={frame} class="report" title="Check report" srcdoc={html} onLoad={listen} />;
 }
