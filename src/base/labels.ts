@@ -29,7 +29,7 @@ const VERDICT = {
   decided: 'How many keys the checker decided before it reached a limit.',
   eventually: 'The result of an assertion that must hold for the last observation of each key.',
   'faults near':
-    'The three faults nearest to the lost or missed update or to the wrong response, and any other that was active on the node of a conflicting operation. They need not be its cause.',
+    'The three faults nearest to the lost or missed update or to the wrong response, and others that were active on the node of a conflicting operation. They need not be its cause.',
   'not proved':
     'A requested consistency model that was neither violated nor proved, with the reason.',
   'not reached': 'The assertions and commands of a suite that were never executed.',

@@ -16,6 +16,7 @@ const NEAR_NS = 500e6;
 /** A node may take long to recover, so the faults of the node that responded wrongly count as this many times nearer. */
 const SAME_NODE_FACTOR = 20;
 const MAX_FAULTS = 3;
+const NETWORK_KINDS: ReadonlySet<string> = new Set(['link', 'messages']);
 
 /** The period in which an anomaly probably arose. */
 interface Onset extends Interval {
@@ -63,7 +64,7 @@ export function faultsNearAnomaly(
  * Describes up to three faults near the times of an anomaly's evidence (in nanoseconds). The wrong `response` may come long
  * after its cause, so the list alternates between the faults that are nearest to the `onset` and to the response. The last
  * place goes to a fault under which the evidence began, because its first update may already have been wrong. Standing faults
- * are near everything, and come last. Any other fault that was active on the node of a `conflicting` operation follows.
+ * are near everything, and come last. The other faults that were active on the node of a `conflicting` operation follow.
  */
 export function faultsNear(
   history: FaultHistory,
@@ -98,7 +99,10 @@ export function faultsNear(
   const later = near.filter((span) => !standing.has(span));
   const ranked = new Set([...nearest.toSpliced(MAX_FAULTS - 1, 0, ...atStart), ...later, ...near]);
   const active = spans.filter((span) => conflicting.some((call) => isActiveOn(span, call)));
-  return describeFaults(history, [...new Set([...[...ranked].slice(0, MAX_FAULTS), ...active])]);
+  // A standing fault of the network is active on nearly every operation, so one suffices, and only if there is no other.
+  const specific = active.filter((span) => !standing.has(span) || !NETWORK_KINDS.has(span.kind));
+  const required = specific.length > 0 ? specific : active.slice(0, 1);
+  return describeFaults(history, [...new Set([...[...ranked].slice(0, MAX_FAULTS), ...required])]);
 }
 
 function affects({ value: { nodes, links } }: FaultInterval, node: string): boolean {

@@ -70,11 +70,10 @@ function toSuite(variants: readonly Variant[], batches: readonly Batch[]): TestS
     isWeak: gaps !== '',
     cases: batches.flatMap(({ results, last }, i) =>
       results.map((run) =>
-        toTestCase(
-          run,
-          variants[i]?.label,
-          run.seed === last?.plan.seed ? last.history : undefined,
-        ),
+        // A simulated seed has its full evidence only in the run that was recorded.
+        run.seed === last?.plan.seed
+          ? toTestCase(last.results, variants[i]?.label, last.history)
+          : toTestCase(run, variants[i]?.label),
       ),
     ),
   };

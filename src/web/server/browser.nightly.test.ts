@@ -1,5 +1,13 @@
 /** Tests every form, button and link of `hermes serve` in Chromium, which sets the security headers itself. */
-import { existsSync, mkdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { join, relative } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
@@ -170,7 +178,9 @@ test("a run's page opens its files and downloads the report and the archive", as
 test('a missing report is written for the download, and its copy has no dead link', async () => {
   rmSync(join(store, invalid, 'report.html'));
   await page.goto(`/runs/${invalid}/`);
-  await page.setContent(readFileSync(await save('Save the report'), 'utf8'));
+  const copy = join(directory, 'copy.html');
+  copyFileSync(await save('Save the report'), copy);
+  await page.goto(`file://${copy}`);
   expect(await page.locator('h1').innerText()).toContain('invalid: key');
   expect(await page.locator('a:not([href^="#"], [href^="https:"])').count()).toBe(0);
 });
