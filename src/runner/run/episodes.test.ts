@@ -72,6 +72,13 @@ test('the episodes end if a fragile system does not settle, and the rest is not 
   expect(untested).toEqual([expect.stringMatching(/^episodes \(.* did not serve again\)$/)]);
 });
 
+test('a run without handovers lists a planned catch-up that did not occur', async () => {
+  const flags = { protocol: 'raft', runtime: 'process', nemesis: ['kill'] } as const;
+  const { request, context } = await prepareTest(flags);
+  const plan = makePlan(request, TEST_SEED, context);
+  expect(listUntestedPhases(plan, [], context)).toContain('catch-ups (the run was too short)');
+});
+
 test('with a time limit, the episodes follow the handovers until it is nearly over', async () => {
   const { faults, actions } = await simulate({ protocol: 'raft', timeLimitS: 60, nodes: 3 });
   const handovers = faults.filter(({ fault }) => fault.handover);

@@ -93,9 +93,16 @@ export function listUntestedPhases(
   // A test file has its own schedule.
   if (workload.isTest) return [];
   const phases = Object.entries(omittedPhases).map(([name, obstacle]) => `${name} (${obstacle})`);
-  if (!hasHandovers(faults) || findEpisodesNs(faults) === undefined) return phases;
   const planned = listActions(records);
   const dropped = planned.find(({ startNs, error }) => startNs === undefined && error)?.error;
+  const catchUps =
+    countCatchUps(planned) > 0 || isSimulated(context)
+      ? []
+      : [`catch-ups (${omittedActions[CATCH_UP] ?? dropped ?? 'the run was too short'})`];
+  if (!hasHandovers(faults) || findEpisodesNs(faults) === undefined)
+    return faults.some(({ episode }) => episode?.action === CATCH_UP)
+      ? [...phases, ...catchUps]
+      : phases;
   const explain = (kind: string): string => {
     const own = planned.find(({ fault }) => fault.kind === kind);
     const failure = own?.error ?? own?.details?.[0] ?? dropped;
@@ -116,9 +123,7 @@ export function listUntestedPhases(
     ...phases,
     ...Array.from(groups, ([reason, kinds]) => `${joinList(kinds)} in an episode (${reason})`),
     ...listUntestedLeaders(plan, planned, context),
-    ...(countCatchUps(planned) > 0 || isSimulated(context)
-      ? []
-      : [`catch-ups (${omittedActions[CATCH_UP] ?? dropped ?? 'the run was too short'})`]),
+    ...catchUps,
   ];
 }
 
