@@ -34,6 +34,7 @@ const PURE = [
   'workloads/**',
 ];
 const IMPURE = [
+  'src/base/fold.ts',
   'src/base/timers.ts',
   'src/base/modules/**',
   'src/checkers/analyze/**',

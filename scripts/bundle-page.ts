@@ -17,6 +17,7 @@ const SUBSTITUTES: Readonly<Record<string, string>> = {
   'node:buffer': substitutePath('buffer'),
   'node:path': substitutePath('path'),
   'node:timers/promises': substitutePath('timers'),
+  [`${root}src/base/fold.ts`]: substitutePath('fold'),
   [`${root}src/history/blocks.ts`]: substitutePath('blocks'),
   [`${root}src/history/scratch-file.ts`]: substitutePath('scratch-file'),
   [`${root}src/history/etcd-directory.ts`]: substitutePath('etcd-report'),

@@ -50,13 +50,18 @@ export function assignChunks(graph: Rolldown.PluginContext, root: string): Map<s
     .toSorted()
     .flatMap((id) => graph.getModuleInfo(id) ?? []);
   const imports = new Map(modules.map(({ id, importedIds }) => [id, importedIds]));
-  const oclif = findImports(`${root}src/cli/oclif.ts`, imports);
+  // Every command loads these libraries.
+  const common = findImports(`${root}src/cli/oclif.ts`, imports).union(
+    findImports(`${root}src/base/fold.ts`, imports),
+  );
   const groups = new Map(modules.map(({ id }) => [id, new Set<string>()]));
   for (const { id, isEntry, dynamicImporters } of modules) {
     if (!isEntry && dynamicImporters.length === 0) continue;
     const loaded = [...findImports(id, imports)];
     // A library, such as a database driver, must load only when it is used.
-    const isSeparate = loaded.some((path) => isLibrary(path.replace(root, '')) && !oclif.has(path));
+    const isSeparate = loaded.some(
+      (path) => isLibrary(path.replace(root, '')) && !common.has(path),
+    );
     const index = GROUPS.findIndex((paths) => paths.test(id.replace(root, '')));
     const loadsStore = loaded.some((path) => path.startsWith(`${root}src/kv/`));
     const shared = LIBRARY_GROUPS.find((paths) => paths.test(id.replace(root, '')));

@@ -76,3 +76,7 @@ test('ignores color codes when measuring width', () => {
     '\u001b[32m✔ valid\u001b[39m   a few words',
   );
 });
+
+test('a wide character takes two columns', () => {
+  expect(fold('漢字漢字漢字 漢字漢字漢字', 20)).toBe('漢字漢字漢字\n漢字漢字漢字');
+});

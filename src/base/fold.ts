@@ -1,4 +1,6 @@
 /** Wraps text at word boundaries for a narrow terminal, which would otherwise break lines inside words. */
+import { stripVTControlCharacters } from 'node:util';
+import width from 'string-width';
 import { WORD } from './wrap.ts';
 
 /** Matches the box-drawing characters of diagrams. Such lines cannot be wrapped, so they are truncated. */
@@ -28,7 +30,7 @@ export function fold(text: string, columns: number | undefined): string {
 }
 
 function foldLine(line: string, columns: number): string[] {
-  const uncoloredLine = stripColors(line);
+  const uncoloredLine = stripVTControlCharacters(line);
   if (DIAGRAM_CHARACTERS.test(uncoloredLine)) return [`${uncoloredLine.slice(0, columns - 1)}…`];
   const begin = textStart(uncoloredLine, columns);
   const command = isCommand(uncoloredLine.slice(begin));
@@ -72,14 +74,4 @@ function textStart(line: string, columns: number): number {
   const indent = /^ *(?:[✔✘┄?] )?/.exec(line)?.[0].length ?? 0;
   const label = /^ *\S+(?: \S+)* {2,}(?=\S)/.exec(line)?.[0].length ?? indent;
   return label <= columns / 2 ? label : indent;
-}
-
-const COLOR_CODE = new RegExp(String.raw`\u001B\[[\d;]*m`, 'g');
-
-function stripColors(text: string): string {
-  return text.replaceAll(COLOR_CODE, '');
-}
-
-function width(text: string): number {
-  return Array.from(stripColors(text)).length;
 }

@@ -1,7 +1,8 @@
 /**
- * Helpers for labelled, coloured lines on a terminal of at most 80 columns. Colour never carries meaning on its own.
+ * Helpers for labelled, coloured lines on a terminal. Colour never carries meaning on its own.
  */
 import { styleText } from 'node:util';
+import stringWidth from 'string-width';
 import { fold, isCommand } from '../base/fold.ts';
 import { rewriteCommands } from '../base/invocation.ts';
 import type { Label } from '../base/labels.ts';
@@ -56,9 +57,12 @@ export function aligned(
   rows: readonly (readonly string[])[],
   right: readonly number[] = [],
 ): string[] {
-  const widths = rows[0]?.map((_, i) => Math.max(...rows.map((row) => row[i]?.length ?? 0))) ?? [];
-  const padCell = (cell: string, i: number): string =>
-    right.includes(i) ? cell.padStart(widths[i] ?? 0) : cell.padEnd(widths[i] ?? 0);
+  const widths =
+    rows[0]?.map((_, i) => Math.max(...rows.map((row) => stringWidth(row[i] ?? '')))) ?? [];
+  const padCell = (cell: string, i: number): string => {
+    const padding = ' '.repeat(Math.max(0, (widths[i] ?? 0) - stringWidth(cell)));
+    return right.includes(i) ? padding + cell : cell + padding;
+  };
   return rows.map((row) => row.map(padCell).join('  ').trimEnd());
 }
 
