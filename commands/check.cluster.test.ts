@@ -76,8 +76,8 @@ test("prints a run's caveat and the finding that it resembles below the verdict"
   writeFileSync(join(run, 'plan.json'), planned.stdout);
   const { code, stdout } = await check(run);
   expect(code).toBe(1);
-  expect(stdout.split('\n').slice(0, 10).join(' ').replaceAll(/ +/g, ' ')).toMatch(
-    /^✘ invalid .* caveat This is probably not a bug: .* --mode no-failover, .* resembles redis-lost-writes/,
+  expect(stdout.replaceAll(/\s+/g, ' ')).toMatch(
+    /^✘ invalid .* to show it.* caveat This is probably not a bug: .* --mode no-failover, .* resembles redis-lost-writes/,
   );
   expect(readFileSync(join(run, 'history.check.html'), 'utf8')).toMatch(
     /<\/h1>\s*<dl>\s*<dt>caveat[^]*<a href="https:\/\/aphyr\.com/,

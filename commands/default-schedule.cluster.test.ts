@@ -9,6 +9,7 @@ async function fuzz(flags: string) {
   const { code, stdout } = await start([
     'fuzz',
     ...flags.split(' '),
+    '--verbose',
     '--seed',
     '1',
     '--store',
@@ -25,7 +26,7 @@ test('a custom workload has handovers', async () => {
 
 test('the summary names the flag that rules the handovers out, and the missing delay', async () => {
   const summary = await fuzz('--runtime sim --ops 300 --nemesis partition --nemesis-interval 1');
-  expect(summary).toMatch(/not tested .*handovers \(not with --nemesis-interval\)/);
+  expect(summary).toMatch(/not tested .*moving partitions \(not with --nemesis-interval\)/);
   expect(summary).toMatch(/not tested .*link:delay/);
 });
 

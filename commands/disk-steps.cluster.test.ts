@@ -155,9 +155,9 @@ describe.runIf(mount === true)(`on FUSE${mount === true ? '' : ` (skipped: ${mou
   });
 
   test('a correct target passes, and the summary has the coverage (nightly)', async () => {
-    const { code, stdout } = await fuzz(`${STORE} --nemesis steps`, { FIXED: '1' });
-    expect(stdout).toMatch(
-      /disk steps +[1-9]\d* of \d+ crashed while running, [1-9]\d* of \d+ during recovery\n +not crashed +\S/,
+    const { code, stdout } = await fuzz(`${STORE} --nemesis steps --verbose`, { FIXED: '1' });
+    expect(stdout.replaceAll(/\s+/g, ' ')).toMatch(
+      /disk steps a node was crashed at [1-9]\d* of \d+ distinct file operations while running, and at [1-9]\d* of \d+ during recovery not crashed at the \S/,
     );
     expect(stdout).toMatch(/maintenance +compaction before \d+ faults?, completed [1-9]/);
     expect(code).toBe(0);

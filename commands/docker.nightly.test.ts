@@ -78,8 +78,8 @@ describe.skipIf(problem !== undefined)(`commands on containers${skipNote}`, () =
       'fuzz --nodes 3 --ops 400 --nemesis kill:one --time-limit 8 --seed 1 --memory 512m'.split(
         ' ',
       );
-    const ran = await hermes(...words, '--trace', '--store', store);
-    expect(ran.stderr).toMatch(/hermes, 3 nodes, docker/);
+    const ran = await hermes(...words, '--verbose', '--trace', '--store', store);
+    expect(ran.stderr).toMatch(/hermes protocol, 3 nodes, docker/);
     expect(ran.stdout, ran.stdout).toMatch(/✔ valid/);
     expect(ran.stdout).toMatch(/--memory 512m/);
     expect(ran.code).toBe(0);

@@ -49,7 +49,7 @@ test.each([1, 2, 3])('the pauses of seed %i outlast a lease of one second', asyn
 });
 
 test('a partition of the leader that is too short for an election is a weak pass', async () => {
-  const flags = '--nodes 3 --nemesis partition:leader --failover 0.15 --time-limit 3'.split(' ');
+  const flags = '--nodes 3 --nemesis partition:leader --failover 0.15 --time-limit 3 -v'.split(' ');
   const { code, stdout } = await start(['fuzz', '--target', 'etcd', ...flags, '--store', directory])
     .ended;
   expect(stdout).toMatch(/\n {2}weak +the leader never changed.*--failover/s);

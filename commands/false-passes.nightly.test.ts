@@ -32,7 +32,7 @@ function save(application: string, members: string, flags: readonly string[]): s
       observe: ({ http, key }) => http.get('/get/' + key),
     };`,
   );
-  return ['fuzz', file, ...flags, '--seed', '1', '--store', directory];
+  return ['fuzz', file, ...flags, '-v', '--seed', '1', '--store', directory];
 }
 
 /** Expects the bug's exit code and text, and a plain pass of the fix. */

@@ -15,7 +15,7 @@ async function expectMoves(crash: string, flags: string) {
   const { stdout, stderr } = await start(args, { HERMES_STATE: directory }, 'bin/run.js').ended;
   const results = JSON.parse(stdout) as Results;
   expect(results.valid, stderr + JSON.stringify(results.anomalies)).toBe(true);
-  expect(results.untested?.join()).not.toMatch(/moves|disk write/);
+  expect(results.untested?.join()).not.toMatch(/partition sequences|disk write/);
   const plan = JSON.parse(readFileSync(join(results.files['dir']!, 'plan.json'), 'utf8')) as Plan;
   const triggered = plan.faults.filter(({ afterWrites }) => afterWrites?.count === 1);
   const effective = results.faults.filter(

@@ -45,7 +45,7 @@ async function fuzz(members: string, ...flags: string[]) {
 
 test('a system whose followers refuse requests passes with leaderOnly', async () => {
   const flags = ['--nemesis', 'none', '--ops', '200'];
-  const { code, text } = await fuzz(`${FOLLOWERS} leaderOnly: true`, ...flags);
+  const { code, text } = await fuzz(`${FOLLOWERS} leaderOnly: true`, ...flags, '--verbose');
   expect(text).toMatch(/^✔ valid .* 15 clients/);
   expect(text).toContain('not the leader');
   expect(code).toBe(0);

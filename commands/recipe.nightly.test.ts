@@ -25,7 +25,9 @@ beforeAll(async () => {
 }, 120_000);
 
 test('shrink prints the cut and the recipe as they become known, and confirms it', () => {
-  expect(shrunk.stderr).toMatch(/first occurred before any fault\n +recipe 1 for an inconsistency/);
+  expect(shrunk.stderr).toMatch(
+    /first occurred before any fault\n +trial 1: rmw, without faults: \w+[^]*\n +recipe 1 repeats the failure/,
+  );
   expect(shrunk.stdout).toMatch(/^1 recipe matches 1 of 1 failure\n\n1 rmw, without faults\n/);
   expect(shrunk.stdout).toMatch(/fails +\d of 9 runs, in about [\d.]+ s\n/);
   expect(shrunk.code).toBe(0);

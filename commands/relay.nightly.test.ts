@@ -53,6 +53,7 @@ async function run(
   const args = [
     'fuzz',
     join(directory, 'app.hermes.ts'),
+    '--verbose',
     '--seed',
     '1',
     '--store',

@@ -1,5 +1,5 @@
 /** The real-cluster test that `npm test` runs: the README's first command, on the build. */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { start } from '../src/cli/start.case.ts';
@@ -13,12 +13,13 @@ test('a run with the default faults is valid and prints a short summary', async 
   const { code, stdout, stderr } = await start(args, { HERMES_STATE: directory }, 'bin/run.js')
     .ended;
   expect(stdout, stderr).toMatch(/^✔ valid {3}[\d,]+ operations on \d+ keys are linearizable\n/);
-  expect(stdout).toMatch(/\n {2}tested +hermes, 5 nodes, rmw workload, 30 clients/);
-  expect(stdout).toMatch(/\n {2}handovers +[1-9]\d* to a new majority/);
+  expect(stdout).toMatch(/\n {2}tested +hermes protocol, 5 nodes, rmw workload, 30 clients/);
+  expect(stdout.trimEnd().split('\n').length).toBeLessThanOrEqual(9);
+  const results = readFileSync(join(directory, 'runs', 'latest', 'results.json'), 'utf8');
+  expect(JSON.parse(results).handovers).toBeGreaterThan(0);
   expect(stdout).toMatch(/\n {2}faults +[1-9]\d* of \d+ took effect: .*disk/);
-  expect(stdout).toMatch(
-    /\n {2}report +\S+report\.html\n {2}repeat +node bin\/run\.js fuzz --seed 1\n/,
-  );
+  expect(stdout).toMatch(/\n {2}report +\S+report\.html\n/);
+  expect(JSON.parse(results).again).toMatch(/ fuzz --seed 1$/);
   expect(stdout).not.toMatch(/zones|self-check|exits/);
   expect(code).toBe(0);
 });

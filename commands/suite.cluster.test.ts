@@ -17,7 +17,10 @@ describe.skipIf(skipReason !== undefined)(
           'test -s /usr/lib/libvoidstar.so && assert always "mounted" true && assert sometimes "never true" false',
         anytime_wait: 'sleep 0.3; assert always "always true" true',
       });
-      const { code, stdout, results } = await fuzz(compose, `${SHORT} --nemesis kill --aim client`);
+      const { code, stdout, results } = await fuzz(
+        compose,
+        `${SHORT} --nemesis kill --aim client -v`,
+      );
       expect(code, stdout).toBe(0);
       expect(results.outcomes.info + results.outcomes.fail).toBeGreaterThan(0);
       expect(stdout).toMatch(/assertions +\d+ held, (\d+ violated, )?\d+ not reached/);

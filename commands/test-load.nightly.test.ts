@@ -25,8 +25,15 @@ async function run(members: string, files: Record<string, string>) {
     export default defineTest({ ${members} });`,
   );
   for (const [name, text] of Object.entries(files)) writeFileSync(join(directory, name), text);
-  const { code, stdout, stderr } = await start(['fuzz', file, '--seed', '1', '--store', directory])
-    .ended;
+  const { code, stdout, stderr } = await start([
+    'fuzz',
+    file,
+    '-v',
+    '--seed',
+    '1',
+    '--store',
+    directory,
+  ]).ended;
   const [summary, output] = [stdout, stderr + stdout].map((text) => text.replaceAll(/\s+/g, ' '));
   return { code, summary, output };
 }

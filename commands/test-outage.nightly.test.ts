@@ -75,7 +75,7 @@ function fuzz(application: string, members: string) {
     `import { defineTest, restart } from '${resolve('dist/src/api.js')}';
     export default defineTest({ failover: 0.345, ${members} });`,
   );
-  return hermes(directory, 'fuzz', file, '--seed', '1');
+  return hermes(directory, 'fuzz', file, '-v', '--seed', '1');
 }
 
 function fuzzQueue({ redis = PERSISTENT, api = '', worker = '', members = '' }: Options) {

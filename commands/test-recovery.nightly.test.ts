@@ -49,8 +49,15 @@ async function run(mode: string, members: string, command = 'exec node app.cjs')
       always: { bounded: ({ ok }) => ok.length < 1000 },
       ${members} });`,
   );
-  const { code, stdout, stderr } = await start(['fuzz', file, '--seed', '1', '--store', directory])
-    .ended;
+  const { code, stdout, stderr } = await start([
+    'fuzz',
+    file,
+    '-v',
+    '--seed',
+    '1',
+    '--store',
+    directory,
+  ]).ended;
   return { code, directory, summary: (stdout || stderr).replaceAll(/\s+/g, ' ') };
 }
 

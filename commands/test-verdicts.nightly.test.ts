@@ -165,7 +165,7 @@ describe('an assertion in the code of a test', () => {
         always: { counted: ({ ok }) => ok.length <= 10 },
       });`,
     );
-    return start(['fuzz', file, '--time-limit', '1', '--store', directory]).ended;
+    return start(['fuzz', file, '-v', '--time-limit', '1', '--store', directory]).ended;
   };
   symlinkSync(resolve('node_modules'), join(directory, 'node_modules'));
 

@@ -116,7 +116,7 @@ async function createOnlyStore(isRacy: boolean): Promise<string[]> {
 }
 
 test('a template with create gets fresh keys, on which its race shows', async () => {
-  const { code, stdout } = await run(...(await createOnlyStore(true)), '--ops', '400');
+  const { code, stdout } = await run(...(await createOnlyStore(true)), '--ops', '400', '-v');
   expect(stdout).toMatch(/\n {2}updates +\d\d+ succeeded, of which [1-9]\d* contended/);
   expect(code).toBe(1);
 });

@@ -33,7 +33,7 @@ function serve(program: string, args: string): void {
 }
 
 async function fuzz(flags: string): Promise<{ code: number | null; output: string }> {
-  const argv = ['fuzz', ...flags.split(' '), '--store', join(root, 'runs')];
+  const argv = ['fuzz', ...flags.split(' '), '--verbose', '--store', join(root, 'runs')];
   const { code, stdout, stderr } = await start(argv).ended;
   return { code, output: (stderr + stdout).replaceAll(/\s+/g, ' ') };
 }

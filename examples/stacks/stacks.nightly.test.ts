@@ -79,7 +79,16 @@ async function fuzz({ name, needsPostgres }: Stack, bug: string, code: number): 
   const postgres = [`PGPORT=${port}`, 'pg_virtualenv', '-t', 'sh', '-ec', WITH_TLS, 'sh'];
   const { exitCode, stdout, stderr } = await execa(
     'env',
-    [...(needsPostgres ? postgres : []), process.execPath, LAUNCHER, 'fuzz', file, '--seed', '1'],
+    [
+      ...(needsPostgres ? postgres : []),
+      process.execPath,
+      LAUNCHER,
+      'fuzz',
+      file,
+      '-v',
+      '--seed',
+      '1',
+    ],
     { cwd: root, env: { PATH, BUG: bug, NO_COLOR: '1' }, reject: false },
   );
   expect(exitCode, stderr + stdout).toBe(code);

@@ -62,9 +62,7 @@ const RUN = {
   exact: 'Whether a replay of a run with --exact was identical, and the command that replays it.',
   executable: "The path and the checksum of the server's executable.",
   faults:
-    'The faults that were injected. For a run or a hunt, it also says how many of them took effect.',
-  'final reads':
-    'The number of reads that checked every key on every node after all faults were healed, and in the final tour.',
+    'The faults that were injected. For a run or a hunt, it also says how many of them took effect. hermes skips a fault that would take down the last node with the data.',
   'final tour':
     'How many majorities served every key again at the end, each while the other nodes were cut off.',
   'final write': 'The node that accepted a write after all faults were healed.',
@@ -81,13 +79,12 @@ const RUN = {
   'not crashed': 'The disk steps at which no node was crashed.',
   'not removed': 'The resources or data that hermes could not remove. Remove them yourself.',
   'not tested':
-    'The faults, settings and checks that the run did not include. The pass says nothing about them.',
+    'The faults, settings and checks that the run did not include. The pass says nothing about them. --verbose gives the reasons.',
   exits:
     'The exits of nodes that did not count as crashes, each with the circumstance that excused it.',
-  notes: 'Remarks that do not affect the verdict.',
   online: 'The progress of the check that runs while the history is being recorded.',
   operations:
-    'The number of operations or calls by outcome. A failed one had no effect, and an indeterminate one may have had one. The final reads are not counted here.',
+    'How many operations or calls succeeded, and the number of final reads, which check every key on every node after all faults were healed. --verbose lists each outcome.',
   outage: 'The longest time for which the clients of a running node were not served.',
   'power loss':
     'The time of the first power loss in a run that did not pass, and how to exempt a system from them.',
@@ -220,18 +217,14 @@ const STORE = {
 /** The labels that only the HTML report and the Markdown report have. */
 const REPORTS = {
   address: 'The address that the clients connected to.',
-  'at the end': RUN.deferred,
   'check time': 'The time that the check took.',
   checks: 'The checkers that examined the history.',
   clients: 'The outcomes of all operations, and the duration of the run.',
   cluster: 'The nodes or services of the run, and their runtime.',
   hermes: 'The version of hermes that performed the run.',
   images: 'The container images of the services.',
-  'longest faults': RUN.longest,
-  observed: RUN.detected,
   run: "The name of the run's directory.",
   seed: 'The seed of the run.',
-  served: RUN.outage,
   sha256: "The checksum of the server's executable.",
   system: 'The system that was tested.',
 };

@@ -14,10 +14,15 @@ export function msLeft(done: number, of: number, tookMs: number): number | undef
  * show.
  */
 export function formatTimeLeft(ms: number | undefined): string | undefined {
+  const estimate = formatEstimate(ms);
+  return estimate && `${estimate} left`;
+}
+
+export function formatEstimate(ms: number | undefined): string | undefined {
   if (ms === undefined || ms < MIN_ESTIMATE_MS) return undefined;
   const seconds = ms / 1000;
   const step = seconds < 20 ? 1 : seconds < 120 ? 5 : 60;
   const rounded = Math.round(seconds / step) * step;
   const text = rounded < 120 ? `${rounded} s` : `${Math.round(rounded / 60)} min`;
-  return `about ${text} left`;
+  return `about ${text}`;
 }

@@ -415,6 +415,10 @@ nothing-to-check, not-applicable
 These reasons for an unknown verdict mean that a pass would be meaningless. Either no result in the history could have been wrong (nothing-to-check), or the operations do not suit the checker (not-applicable). Look at the outcomes of the operations, or choose another model or checker.
 hermes check --model append-list
 
+NOTMEMBER
+The error of a node of the built-in store that is not a member of the cluster at the moment, for example because a partition has cut it off. The operation had no effect, so the error is no anomaly. The node rejoins when it can reach the others.
+hermes fuzz --nemesis partition
+
 obligation, obligations
 Something that a run must show in order to pass, for example that each kind of fault took effect or that the application recovered. An unmet obligation makes the verdict unknown if you asked for it, and the pass weak if it was a default. The summary says what to change.
 hermes fuzz --nemesis partition --allow-missing-faults

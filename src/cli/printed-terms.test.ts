@@ -21,16 +21,18 @@ const store = testDirectory();
 /** Ordinary words. A new word in the output belongs in the glossary, or here if it needs no explanation. */
 const PLAIN = new Set(
   `
-  acknowledged after agrees all already also an and anomalies another answer any apart appended are artificial at
-  attempted based be been before began begin between bounds but by came can change changes check checked checker checking
-  client clients come completed counter default defaults deferred detected did does done down duplicates during each earlier elements end
-  ended event events ever every everything explains failed files final first for forbids found from fuzz had happen
-  happened have help hermes hold hunt i6 i8 imply in into invoked is it its keep keeps key keys kind last later left lie live longest max
-  middle more ms must name near need needs never new no node nodes none not nothing observations observed of older on one only
-  operation operations or order out outcomes pass protocol proved put raise read reads real recovered refuted replayed
-  replicas requires return returned rule run same satisfy saw second seen serial settings show simulated so still suffice suffices taken tested
-  than that the their them then there they this through to took tried try two until up update use value values verified via violated was
-  weakest were what when which whole with within worst would write wrote
+  about acknowledged after agrees all already also an and anomalies another answer any apart appended are artificial at
+  attempted based be been before began begin between bounds but by came can change changes check checked checker
+  checking chosen client clients come completed counter crashes default defaults deferred detected did does done down
+  duplicates during each earlier elements end ended event events ever every everything explains failed file files final
+  first followed for forbids found from fuzz had happen happened have heavy help hermes hold hunt i6 i8 imply in into
+  invoked is it its keep keeps key keys kind last later left lie live load longest max middle more moved ms must name
+  near need needs never new no node nodes none not nothing observations observed of older on one only operation
+  operations or order other out outcomes pass protocol proved put raise random read reads real recovered refuted
+  replayed replicas requires return returned rule run same satisfy saw second seen serial server settings show simulated
+  so still suffice suffices taken tested than that the their them then there they this through to took tried try two
+  under until up update use value values verified via violated was weakest were what when which whole with within worst
+  would write wrote
   `
     .trim()
     .split(/\s+/),
@@ -132,16 +134,9 @@ test('explains the terms of a transactional anomaly', () => {
   expect(unexplained(output)).toEqual([]);
 });
 
-test.each([
-  'chain',
-  'phantom',
-  'served',
-  'recorder',
-  'trap',
-  'masked',
-  'relay',
-  'obligation',
-  'serial run',
-])('%s', (word) => {
-  expect(wordOf(word)).toBeDefined();
-});
+test.each(['chain', 'phantom', 'recorder', 'trap', 'masked', 'relay', 'obligation', 'serial run'])(
+  '%s',
+  (word) => {
+    expect(wordOf(word)).toBeDefined();
+  },
+);

@@ -1,2 +1,2 @@
-/** The output width: 80 columns, or less on a narrower terminal. */
-export const COLUMNS = Math.max(40, Math.min(80, process.stdout.columns || 80));
+/** The output width: that of the terminal, up to 120 columns, or 80 without a terminal. */
+export const COLUMNS = Math.max(40, Math.min(120, process.stdout.columns || 80));

@@ -18,7 +18,7 @@ export function listStepLines(coverage: StepCoverage | undefined, verbose = fals
     Object.keys(coverage[phase])
       .filter((step) => coverage[phase][step]?.crashed === 0)
       .toSorted()
-      .map((step) => `${step}, ${PHASE_NAMES[phase]}`),
+      .map((step) => `at the ${step}, ${PHASE_NAMES[phase]}`),
   );
   const rows =
     verbose || missed.length <= MAX_LISTED + 1
@@ -30,7 +30,7 @@ export function listStepLines(coverage: StepCoverage | undefined, verbose = fals
   return [
     [
       'disk steps',
-      `${running} crashed ${PHASE_NAMES.running}, ${recovery} ${PHASE_NAMES.recovery}`,
+      `a node was crashed at ${running} distinct file operations ${PHASE_NAMES.running}, and at ${recovery} ${PHASE_NAMES.recovery}`,
     ],
     ...labelRows('not crashed', rows),
   ];

@@ -20,7 +20,7 @@ const MAX_FINDINGS = 2;
 const USER_LIMITS: readonly string[] = ['outage', 'log-pattern'];
 
 /**
- * Returns the lines that follow an invalid verdict. There are none if hermes knows nothing about the system. `ofRun` holds
+ * Returns the lines that follow the evidence of an invalid verdict. There are none if hermes knows nothing about the system. `ofRun` holds
  * the anomalies that the run itself found, because a later check may demand more than the system promises.
  */
 export function describeFailureContext(
@@ -33,7 +33,10 @@ export function describeFailureContext(
   if (lines.length > 0 || !isPromiseViolated(plan, anomalies)) return lines;
   const system = [plan.system, plan.build?.version].filter(Boolean).join(' ');
   return [
-    ['resembles', `no finding, and no caveat applies, so this is probably a bug of ${system}`],
+    [
+      'resembles',
+      `no finding that hermes knows, nor documented behaviour, so this is probably a bug of ${system}`,
+    ],
     ['try next', 'Test the latest release, and reduce the run with hermes shrink.'],
   ];
 }

@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import type { Results } from '../runner/run/results.ts';
+import { selectPassLines } from './brief-summary.ts';
 import { runLines } from './run-text.ts';
+import { labelled, type Line } from './text.ts';
 
 const RESULTS = {
   system: 'etcd',
@@ -78,14 +80,10 @@ test('summarizes the test, the operations and the faults', () => {
   expect(lines()).toMatchInlineSnapshot(`
     [
       "tested: etcd 3.5.0, 3 nodes, rmw workload, 5 clients, 15.7 s",
-      "operations: outcome         read",
-      ": succeeded      1,733",
-      ": failed             1",
-      ": indeterminate      9",
+      "operations: 1,733 of 1,743 succeeded, followed by 50 final reads",
       "faults: 17 of 18 took effect: partition (13 of 14), kill, messages, member",
       "skipped: loss: TCP has no packets here",
       ": link: no netem",
-      "outage: clients of n4 were not served for up to 2.26 s",
       "report: /tmp/x/report.html",
       "repeat: hermes fuzz --seed 7",
     ]
@@ -96,9 +94,11 @@ test('--verbose adds latencies and the outage and recovery time of each kind of 
   expect(lines({}, true)).toMatchInlineSnapshot(`
     [
       "tested: etcd 3.5.0, 3 nodes, rmw workload, 5 clients, 15.7 s",
-      "operations: name     ok  fail  info   median     p99",
+      "operations: 1,733 of 1,743 succeeded, followed by 50 final reads",
+      ": name     ok  fail  info   median     p99",
       ": read  1,733     1     9  0.21 ms  1.9 ms",
-      "faults: kind       effective  outage  median recovery",
+      "faults: 17 of 18 took effect: partition (13 of 14), kill, messages, member",
+      ": kind       effective  outage  median recovery",
       ": partition      13/14  1.21 s  120 ms, max 315 ms, 2 never",
       ": kill             1/1  610 ms  1.02 s",
       ": messages         2/2    0 ms  0 ms",
@@ -107,7 +107,6 @@ test('--verbose adds latencies and the outage and recovery time of each kind of 
       ": link: no netem",
       "outage: clients of n4 were not served for up to 2.26 s",
       "executable: /bin/etcd (sha256 0123456789ab…)",
-      "final reads: 50, every key on every node",
       "views: 7 view changes, epoch 1 to 8",
       "report: /tmp/x/report.html",
       "repeat: hermes fuzz --seed 7",
@@ -145,7 +144,6 @@ test('shows the caveat, the logs and the most frequent errors', () => {
       ': 7 × reset (and 1 other kind)',
     ]),
   );
-  expect(lines({ errors })).toContain('errors: 9 × timeout (and 3 other kinds)');
 });
 
 test('reports an interruption, leftovers, notes and a slow recorder', () => {
@@ -158,7 +156,7 @@ test('reports an interruption, leftovers, notes and a slow recorder', () => {
   const text = lines(results).join('\n');
   expect(text).toContain('interrupted: only the history up to then was checked');
   expect(text).toContain('not removed: a namespace');
-  expect(text).toContain('notes: kill was retried; the supervisor exited');
+  expect(text).toContain('note: kill was retried\nnote: the supervisor exited');
   expect(lines(results, true).join('\n')).toContain('p99 40 ms, max 90 ms');
 });
 
@@ -175,4 +173,41 @@ test('reports a violation that the online check detected, and the checks that it
 test('suggests shrinking only for an invalid run', () => {
   expect(lines({ valid: false })).toContain('shrink: hermes shrink /tmp/x/');
   expect(lines({ valid: true }).join('\n')).not.toContain('shrink');
+});
+
+const UNTESTED = Array.from({ length: 20 }, (_, i) => `fault ${i} (try --nemesis ${i})`);
+
+test('a pass takes eight lines, and keeps its weakness', () => {
+  const notes = ['one', 'two', 'three', 'four'];
+  const all: Line[] = [
+    ['weak', 'the leader never changed'],
+    ...runLines({ ...RESULTS, notes, untested: UNTESTED }),
+  ];
+  expect(selectPassLines(all).flatMap(labelled).join('\n')).toMatchInlineSnapshot(`
+    "  weak         the leader never changed
+      tested       etcd 3.5.0, 3 nodes, rmw workload, 5 clients, 15.7 s
+      faults       17 of 18 took effect: partition (13 of 14), kill, messages,
+                   member
+      not tested   fault 0, fault 1, fault 2, fault 3, fault 4, fault 5, fault 6,
+                   fault 7, fault 8, fault 9, fault 10 and 9 more (see --verbose)
+      note         one
+      report       /tmp/x/report.html"
+  `);
+  expect(lines({ untested: UNTESTED }, true)).toContain(`not tested: ${UNTESTED.join(', ')}`);
+});
+
+test('a long weakness displaces only the optional lines of a pass', () => {
+  const all: Line[] = [['weak', 'word '.repeat(200)], ...runLines(RESULTS)];
+  const labels = selectPassLines(all).map(([label]) => label);
+  expect(labels).toEqual(['weak', 'tested', 'faults', 'report']);
+});
+
+test('the notes do not repeat a warning', () => {
+  const all = runLines({ ...RESULTS, notes: ['early', 'late'] }, { warnings: ['early'] });
+  expect(all.filter(([label]) => label === 'note')).toEqual([['note', 'late']]);
+});
+
+test('a fault whose nodes were all spared counts as skipped', () => {
+  const faults = [{ kind: 'kill', nodes: [], counters: { spared: 1 } }] as never;
+  expect(lines({ faults }).join('\n')).toContain('member; 1 more skipped to preserve the data');
 });

@@ -8,8 +8,10 @@ import { formatEffect } from '../nemesis/effect-text.ts';
 import type { FuzzResult } from '../runner/fuzz-types.ts';
 import { describePlacement } from '../cluster/regions/regions.ts';
 import { formatExitGroup } from '../runner/run/excused-exits.ts';
+import { isSkipped } from '../runner/run/fault-record.ts';
 import type { Results } from '../runner/run/results.ts';
 import type { KindAvailability } from '../runner/run/availability.ts';
+import { selectPassLines } from './brief-summary.ts';
 import { listMaintenanceLines, listStepLines } from './disk-steps.ts';
 import { narrowPlan } from '../runner/plan/caveat.ts';
 import { describeFailureContext } from './failure-context.ts';
@@ -17,13 +19,14 @@ import { describeDeferred, describeOnlineViolation } from './online-check-text.t
 import { aligned, labelled, labelRows, type Line, wantsColor, withText } from './text.ts';
 import { verdictLine, verdictText } from './verdict-text.ts';
 import { listServiceFaults } from './service-faults.ts';
+import { nameSystem } from './system-name.ts';
 import { isLibrary, isUnmanaged } from '../base/deployment-facts.ts';
 
 export interface SummaryOptions {
-  /** Whether to add latencies, the effect of each kind of fault, and details about the checker. */
+  /** Whether to print every line. Otherwise the measurements are omitted, and a pass takes eight lines. */
   readonly verbose?: boolean;
-  /** A command that a new user could try next. */
-  readonly suggestion?: string | undefined;
+  /** The warnings that were printed before the run, which the notes do not repeat. */
+  readonly warnings?: readonly string[];
 }
 
 /** These faults rarely apply to an application, so only its report lists them as not tested. */
@@ -46,13 +49,17 @@ export function formatRun(
         ? describeFailureContext(narrowPlan(plan, results), verdict.anomalies)
         : [],
     more: runLines(results, options),
+    selectPassLines: options.verbose === true ? undefined : selectPassLines,
     color: wantsColor(process.stdout, process.env),
     verbose: options.verbose === true,
   });
 }
 
 /** Returns the labelled lines of a run's summary, which are printed below the verdict. */
-export function runLines(results: Results, { verbose, suggestion }: SummaryOptions = {}): Line[] {
+export function runLines(
+  results: Results,
+  { verbose, warnings = [] }: SummaryOptions = {},
+): Line[] {
   const directory = formatDirectory(results.files['dir'] ?? '');
   const hasReport = results.files['report'] !== undefined;
   // A failed schedule or trap names its own fault, and is already as small as it can be.
@@ -60,9 +67,7 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
     (results.comparison?.differences.length ?? 0) > 0 ||
     results.anomalies.some((anomaly) => namesFault(findTrace(anomaly)));
   const hasNoFaults = results.steps?.isAlone || (isScheduled && results.faultKinds.length === 0);
-  const untested = (results.untested ?? []).filter(
-    (each) => verbose || !results.isTest || !DATABASE_FAULTS.includes(each),
-  );
+  const notes = results.notes.filter((note) => !warnings.includes(note));
   return withText([
     ['caveat', results.valid === false ? undefined : results.caveat],
     ['power loss', describePowerLoss(results)],
@@ -70,10 +75,11 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
     ['tested', describeTest(results)],
     ['settings', describeKnobs(results)],
     ['upgrade', describeUpgrade(results)],
-    ...labelRows('operations', verbose ? latencyTable(results) : outcomeTable(results)),
-    ['updates', describeUpdates(results)],
-    ['races', describeRaces(results)],
-    ...labelRows('errors', listErrors(results, verbose || results.valid !== true ? 3 : 1)),
+    ...labelRows('operations', [
+      ...countOperations(results),
+      ...(verbose ? latencyTable(results) : []),
+    ]),
+    ...labelRows('errors', listErrors(results)),
     ['interrupted', results.interrupted ? 'only the history up to then was checked' : undefined],
     ['detected', isScheduled ? undefined : describeOnlineViolation(results)],
     ...labelRows(
@@ -84,20 +90,12 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
     ),
     ...labelRows(
       'faults',
-      hasNoFaults ? [] : verbose ? faultTable(results) : summarizeFaults(results),
+      hasNoFaults ? [] : [summarizeFaults(results), ...(verbose ? faultTable(results) : [])],
     ),
-    ['handovers', describeHandovers(results)],
-    ['episodes', describeEpisodes(results)],
-    ['final tour', describeFinalTour(results)],
-    ...listStepLines(results.diskSteps, verbose),
-    ...listMaintenanceLines(results),
-    ['not tested', describeUntested({ ...results, untested })],
-    ['longest', describeLongestFaults(results)],
-    ['leader', describeLeaderChanges(results)],
+    ['not tested', verbose ? describeUntested(results) : summarizeUntested(results)],
     ...labelRows('services', listServiceFaults(results)),
     ...labelRows('kubernetes', listReactions(results, verbose ? Infinity : MAX_REACTIONS)),
     ...listExitRows(results),
-    ...labelRows('effects', listEffects(results)),
     ...labelRows(
       'skipped',
       Array.from(
@@ -105,11 +103,8 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
         ([reason, entries]) => `${entries.map(({ kind }) => kind).join(', ')}: ${reason}`,
       ),
     ),
-    // The measure leaves out the nodes that a fault affects, which for an application are the only ones.
-    ['outage', results.isTest ? undefined : describeOutage(results)],
-    ['stall', results.isTest || hasNoFaults ? undefined : describeStall(results)],
     ...(verbose ? detailLines(results) : []),
-    ['notes', results.notes.join('; ') || undefined],
+    ...notes.map((note): Line => ['note', note]),
     ['not removed', results.left.join('; ') || undefined],
     hasReport ? ['report', `${directory}report.html`] : ['files', directory],
     ...labelRows('exact', describeExact(results, directory)),
@@ -120,7 +115,6 @@ export function runLines(results: Results, { verbose, suggestion }: SummaryOptio
           results.again.startsWith('hermes replay') ? undefined : `hermes replay ${directory}`,
         ]
       : ['shrink', results.valid === false ? `hermes shrink ${directory}` : undefined],
-    ['try next', suggestion],
   ]);
 }
 
@@ -150,7 +144,7 @@ export function describeDivergence(event: number | null): string {
 }
 
 function describeTest(results: Results): string {
-  const { system, build, nodes, services, workload, clients, durationMs } = results;
+  const { build, nodes, services, workload, clients, durationMs } = results;
   const where =
     services === undefined
       ? describePlacement(nodes.length, results.regions)
@@ -163,7 +157,7 @@ function describeTest(results: Results): string {
     return `the suite of ${where}, up to ${plural(clients, 'command')} at a time, ${duration(durationMs)}`;
   if (results.isTest && isUnmanaged(results))
     return `${isLibrary(results) ? 'a library' : 'a running service'}, ${workload} test, ${plural(clients, 'client')}, ${duration(durationMs)}`;
-  const name = [system, build?.version].filter(Boolean).join(' ');
+  const name = [nameSystem(results), build?.version].filter(Boolean).join(' ');
   return `${name}, ${where}, ${workload} ${results.isTest ? 'test' : 'workload'}, ${plural(clients, 'client')}, ${duration(durationMs)}`;
 }
 
@@ -173,10 +167,10 @@ export function describeKnobs({
 }: Pick<Results, 'knobs' | 'defaults'>): string | undefined {
   if (knobs === undefined) return undefined;
   if (defaults === undefined)
-    return `${knobs.join(' ')} (from the seed; --no-knobs keeps the defaults)`;
+    return `${knobs.join(' ')} (server settings chosen by the seed; --no-knobs keeps the defaults)`;
   const { sinceMs, keptKnobs } = defaults;
   const rest = keptKnobs.length === 0 ? 'the defaults' : `only ${keptKnobs.join(' ')}`;
-  return `${knobs.join(' ')} (from the seed), and ${rest} after ${duration(sinceMs)}`;
+  return `${knobs.join(' ')} (server settings chosen by the seed), and ${rest} after ${duration(sinceMs)}`;
 }
 
 /** Describes a rolling upgrade, as in `7.0.15 → 8.8.0: n2 done, n1 failed, n3 not completed`. */
@@ -192,49 +186,22 @@ export function describeUpgrade({ upgrade, build, faults }: Results): string | u
   return `${from} → ${upgrade.version ?? upgrade.path}: ${steps.join(', ')}`;
 }
 
-const OUTCOME_LABELS = {
-  ok: 'succeeded',
-  mismatch: 'mismatched',
-  fail: 'failed',
-  info: 'indeterminate',
-} as const;
-
-/**
- * Returns the outcomes to list. `mismatch` is omitted unless it occurred, because only conditional operations can end
- * that way.
- */
-function shownOutcomes({ outcomes }: Results): (keyof typeof OUTCOME_LABELS)[] {
-  return ['ok', ...(outcomes.mismatch > 0 ? (['mismatch'] as const) : []), 'fail', 'info'];
-}
-
-/**
- * Formats the outcome counts with a column per type of operation, so that the table's height does not depend on the
- * workload.
- */
-function outcomeTable(results: Results): string[] {
-  const entries = Object.entries(results.operations);
+/** The verdict also counts the final reads, so they are named here. */
+function countOperations({ outcomes, finalReads, suite }: Results): string[] {
+  const total = outcomes.ok + outcomes.mismatch + outcomes.fail + outcomes.info;
   // The verdict lists the commands of a suite.
-  if (entries.length === 0 || results.suite === 'commands') return [];
-  const header = ['outcome', ...entries.map(([f]) => f)];
-  const rows = shownOutcomes(results).map((outcome) => [
-    OUTCOME_LABELS[outcome],
-    ...entries.map(([, counts]) => count(counts[outcome])),
-  ]);
-  const table = [header, ...rows];
-  const lines = aligned(table, [...header.keys()].slice(1));
-  if (!results.isTest || lines.every((line) => labelled(['', line]).length === 1)) return lines;
-  // A test may have too many actions for a column each.
-  const transposed = header.map((name, i) => [
-    i === 0 ? 'action' : name,
-    ...rows.map((row) => row[i] ?? ''),
-  ]);
-  return aligned(transposed, [...table.keys()].slice(1));
+  if (total === 0 || suite === 'commands') return [];
+  const reads = finalReads > 0 ? `, followed by ${plural(finalReads, 'final read')}` : '';
+  return [`${count(outcomes.ok)} of ${count(total)} succeeded${reads}`];
 }
 
 function latencyTable(results: Results): string[] {
   const entries = Object.entries(results.operations);
   if (entries.length === 0) return [];
-  const outcomes = shownOutcomes(results);
+  // Only conditional operations can end with a mismatch.
+  const outcomes = (['ok', 'mismatch', 'fail', 'info'] as const).filter(
+    (outcome) => outcome !== 'mismatch' || results.outcomes.mismatch > 0,
+  );
   const latency = (ms: number | null): string => (ms === null ? '-' : duration(ms));
   const rows = entries.map(([f, counts]) => [
     f,
@@ -252,7 +219,7 @@ export function describeUpdates({ updates }: Results): string | undefined {
 
 export function describeHandovers({ handovers, fixedLeader }: Results): string | undefined {
   if (handovers === undefined || fixedLeader) return undefined;
-  return `${count(handovers)} to a new majority that then served an update and a read`;
+  return `${plural(handovers, 'time')}, the partition moved and a new majority served clients`;
 }
 
 /** A plain run assumes that data on disk survives a power loss, which not every system promises. */
@@ -273,13 +240,15 @@ export function describeEpisodes({ episodes }: Results): string | undefined {
   if (episodes === undefined || episodes.count === 0) return undefined;
   const { faults, onLeader, whileBusy, removedLeader, catchUps, bulkBytes } = episodes;
   const aim = onLeader === 0 ? '' : `, ${count(onLeader)} of them on the leader`;
-  const removal =
-    removedLeader === undefined ? '' : `; ${removedLeader ? 'a' : 'no'} leader was removed`;
-  const busy = whileBusy === 0 ? 'none of them' : `only ${count(whileBusy)}`;
-  const idle = 2 * whileBusy < faults ? `; the system was busy for ${busy}` : '';
-  const lags = catchUps === undefined ? '' : `; ${plural(catchUps, 'catch-up')}`;
-  const bulk = bulkBytes === undefined ? '' : `; ${formatBytes(bulkBytes)} of large values`;
-  return `${count(episodes.count)} with ${plural(faults, 'fault')}${aim}${removal}${lags}${bulk}${idle}`;
+  return [
+    `${plural(episodes.count, 'period')} with ${plural(faults, 'random fault')}${aim}`,
+    removedLeader !== undefined && `${removedLeader ? 'a' : 'no'} leader was removed`,
+    catchUps !== undefined && `${plural(catchUps, 'fault')} while a node was catching up`,
+    bulkBytes !== undefined && `${formatBytes(bulkBytes)} of large values were written`,
+    2 * whileBusy < faults && `${count(faults - whileBusy)} of the faults began under a light load`,
+  ]
+    .filter(Boolean)
+    .join('; ');
 }
 
 export function describeFinalTour({ finalTour }: Results): string | undefined {
@@ -304,6 +273,21 @@ export function describeUntested({
     untested.includes('power') &&
     '--nemesis partition,pause,power also discards unsynced data';
   return [untested.join(', '), advice].filter(Boolean).join('; ') || undefined;
+}
+
+/** The number of terminal lines that `not tested` may take without `--verbose`. */
+const MAX_UNTESTED_LINES = 2;
+
+/** Names as much of what was not tested as fits, without the reasons. */
+function summarizeUntested({ untested = [], isTest }: Results): string | undefined {
+  const names = untested
+    .filter((each) => !isTest || !DATABASE_FAULTS.includes(each))
+    .map((each) => each.replace(/ \(.*/s, ''));
+  const texts = names.map((_, omitted) => {
+    const listed = names.slice(0, names.length - omitted).join(', ');
+    return `${listed}${omitted === 0 ? '' : ` and ${count(omitted)} more`} (see --verbose)`;
+  });
+  return texts.find((text) => labelled(['', text]).length <= MAX_UNTESTED_LINES) ?? texts.at(-1);
 }
 
 export function describeLongestFaults({ longestFaultMs = {} }: Results): string | undefined {
@@ -334,9 +318,11 @@ export function listReactions({ reactions = [] }: Results, limit = Infinity): st
     : rows;
 }
 
-function listErrors({ errors }: Results, limit: number): string[] {
-  const rows = errors.slice(0, limit).map((entry) => `${count(entry.count)} × ${entry.error}`);
-  const omittedCount = errors.length - limit;
+const MAX_ERRORS = 3;
+
+function listErrors({ errors }: Results): string[] {
+  const rows = errors.slice(0, MAX_ERRORS).map((entry) => `${count(entry.count)} × ${entry.error}`);
+  const omittedCount = errors.length - MAX_ERRORS;
   if (omittedCount > 0) rows.push(`${rows.pop()} (and ${plural(omittedCount, 'other kind')})`);
   return rows;
 }
@@ -346,14 +332,17 @@ export function logRows({ logs = {} }: Results): Line[] {
   return Object.entries(logs).flatMap(([node, lines]) => labelRows(`log of ${node}`, lines));
 }
 
-function summarizeFaults({ faultKinds, faults }: Results): string[] {
-  if (faultKinds.length === 0) return [faults.length === 0 ? 'none' : 'none had started yet'];
+function summarizeFaults({ faultKinds, faults }: Results): string {
+  const skipped = faults.filter(isSkipped).length;
+  const skips = skipped === 0 ? '' : `; ${count(skipped)} more skipped to preserve the data`;
+  if (faultKinds.length === 0)
+    return faults.length === skipped ? `none${skips}` : 'none had started yet';
   const sum = (field: 'begun' | 'bitten'): string =>
     count(faultKinds.reduce((total, kind) => total + kind[field], 0));
   const kinds = faultKinds.map(({ kind, begun, bitten }) =>
     bitten === begun ? kind : `${kind} (${count(bitten)} of ${count(begun)})`,
   );
-  return [`${sum('bitten')} of ${sum('begun')} took effect: ${kinds.join(', ')}`];
+  return `${sum('bitten')} of ${sum('begun')} took effect: ${kinds.join(', ')}${skips}`;
 }
 
 /** The counters that measure the effect of disk faults and power losses. */
@@ -382,7 +371,7 @@ function listEffects({ faults }: Results): string[] {
 }
 
 function faultTable({ faultKinds }: Results): string[] {
-  if (faultKinds.length === 0) return ['none'];
+  if (faultKinds.length === 0) return [];
   const rows = faultKinds.map((kind) => [
     kind.kind,
     `${count(kind.bitten)}/${count(kind.begun)}`,
@@ -437,12 +426,24 @@ export function leadersText({ leaders = [] }: Pick<Results, 'leaders'>): string 
 const NOTABLE_DELAY_MS = 20;
 
 function detailLines(results: Results): Line[] {
-  const { build, finalReads, finalWrite, epochs } = results;
+  const { build, finalWrite, epochs } = results;
   const { p99Ms, maxMs } = results.recorder.loopDelay;
   return withText([
+    ['updates', describeUpdates(results)],
+    ['races', describeRaces(results)],
+    ['handovers', describeHandovers(results)],
+    ['episodes', describeEpisodes(results)],
+    ['final tour', describeFinalTour(results)],
+    ...listStepLines(results.diskSteps, true),
+    ...listMaintenanceLines(results),
+    ['longest', describeLongestFaults(results)],
+    ['leader', describeLeaderChanges(results)],
+    ...labelRows('effects', listEffects(results)),
+    // The measure leaves out the nodes that a fault affects, which for an application are the only ones.
+    ['outage', results.isTest ? undefined : describeOutage(results)],
+    ['stall', results.isTest ? undefined : describeStall(results)],
     ['executable', build && `${build.path} (sha256 ${build.sha256.slice(0, 12)}…)`],
     ['final write', finalWrite?.node ? `accepted by ${finalWrite.node}` : undefined],
-    ['final reads', finalReads > 0 ? `${count(finalReads)}, every key on every node` : undefined],
     ['deferred', describeDeferred(results)],
     [
       'views',

@@ -31,10 +31,12 @@ export interface VerdictTextInput {
   readonly verdict: Verdict;
   /** The checked history, which supplies the timeline and the faults near an anomaly. */
   readonly history: History;
-  /** Lines that follow the first line of an invalid verdict, and say whether the failure is known. */
+  /** Lines that follow the evidence of an invalid verdict, and say whether the failure is known. */
   readonly context?: readonly Line[];
   /** Lines to append, such as the files and the repeat command. */
   readonly more?: readonly Line[];
+  /** Shortens the lines below a valid verdict. */
+  readonly selectPassLines?: ((lines: readonly Line[]) => Line[]) | undefined;
   readonly color?: boolean;
   /** Adds the algorithms that were used, their running time and the result of the self-check. */
   readonly verbose?: boolean;
@@ -49,13 +51,16 @@ export function verdictText(input: VerdictTextInput): string {
   const { verdict, history, context = [], more = [], verbose = false } = input;
   const lines =
     verdict.valid === true
-      ? validLines(verdict)
+      ? [verdictLine(verdict)]
       : verdict.valid === false
-        ? invalidLines(verdict, history).toSpliced(1, 0, ...context.flatMap(labelled))
+        ? [...invalidLines(verdict, history), ...context.flatMap(labelled)]
         : unknownLines(verdict);
   const internals = verbose ? listInternals(verdict) : [];
   const compared = comparisonLines(verdict.comparison, verdict.valid === true);
-  const rest = [...compared, ...internals, ...more, ...helpLine(verdict)].flatMap(labelled);
+  const limits = verdict.valid === true ? validLines(verdict) : [];
+  const all = [...limits, ...compared, ...internals, ...more, ...helpLine(verdict)];
+  const select = verdict.valid === true ? input.selectPassLines : undefined;
+  const rest = (select?.(all) ?? all).flatMap(labelled);
   const style = verdict.valid === 'unknown' ? 'yellow' : verdict.valid ? 'green' : 'red';
   // Colors are added last, so that color codes in the history are removed with the other control characters.
   return printable([...lines, ...rest].join('\n')).replaceAll(VERDICT_LABEL, (label) =>
@@ -99,11 +104,11 @@ function describeGuarantee(summary: ValidSummary): string {
     : `${plural(operations, 'operation')} on ${plural(keys, 'key')} are linearizable`;
 }
 
-function validLines(verdict: Valid): string[] {
+function validLines(verdict: Valid): Line[] {
   const lines: Line[] = [...modelLines(verdict.consistency), ...propertyLines(verdict.properties)];
   if (verdict.properties?.some(({ inSuite }) => inSuite)) lines.push(['caveat', SUITE_CAVEAT]);
   if (verdict.weak === true) lines.push(['weak', explainWeakness(verdict)]);
-  return [verdictLine(verdict), ...lines.flatMap(labelled)];
+  return lines;
 }
 
 function listInternals(verdict: Verdict): Line[] {

@@ -31,6 +31,7 @@ import { narrowPlan } from './plan/caveat.ts';
 import { ruleOutFailover } from './run/rule-out-failover.ts';
 import { findModeTarget } from './plan/plan-context.ts';
 import { isFailedRecovery } from './run/unknown-reasons.ts';
+import { listShortfalls } from './run/load-shortfall.ts';
 import { listUntestedFaults } from './run/untested-faults.ts';
 
 import type { ChartInput, FuzzResult, StartedRun } from './fuzz-types.ts';
@@ -95,10 +96,15 @@ export async function concludeRun(
   const needsSamples = draw !== undefined || page !== undefined;
   const samples = needsSamples ? await readSamples(directory.events).catch(() => []) : [];
   const chartInput: ChartInput = { plan, history, samples };
+  // A stored plan has no request, and a suite paces its own commands.
+  const isRequested = options.plan === undefined && plan.suite?.mode !== 'commands';
+  const shortfalls = isRequested
+    ? listShortfalls(run.setup.request, runRecord, history.events)
+    : [];
   const results = makeResults({
     plan: narrowPlan(plan, failover),
     verdict,
-    runRecord,
+    runRecord: { ...runRecord, notes: [...shortfalls, ...runRecord.notes] },
     events: history.events,
     workload: context.workload,
     loopDelay,

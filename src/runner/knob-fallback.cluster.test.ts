@@ -72,7 +72,7 @@ test('an exit that does not recur keeps the knobs, and every output calls the pa
   const junit = join(directory, 'junit.xml');
   const { code, stdout } = await fuzz(
     `if (!require('fs').existsSync(${marker})) { require('fs').writeFileSync(${marker}, ''); process.exit(1); }`,
-    ['--junit', junit],
+    ['--junit', junit, '--verbose'],
   );
   expect(code).toBe(0);
   expect(stdout).toMatch(/^✔ valid .* \(weak\)\n[^]*\n {2}settings +snapshots=1/);

@@ -28,7 +28,7 @@ export async function tryDefaults(system: System, run: StartedRun): Promise<Test
   const { subject, workload } = setup.context;
   // The run that made a given plan has tried it, and no knob of the built-in store affects its files.
   if (!plan.temporaryKnobs || options.plan !== undefined || subject.trustedClient) return undefined;
-  observer.onPhase?.('trial restart without the knobs');
+  observer.onPhase?.('trial restart with the default settings');
   const signal = AbortSignal.any([options.interrupt, options.abort]);
   const trial = writeAndRestart(system, plan, workload.model === 'list-append');
   const exited = Promise.withResolvers<Exit>();

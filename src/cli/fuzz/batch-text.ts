@@ -66,20 +66,29 @@ export function summarizeBatch(batch: SimulatedBatch): string[] {
 }
 
 /** Says what the runs of a batch lack even together, or returns an empty string. */
-export function describeGaps({ toothless, shortfall }: BatchVerdict): string {
-  const ineffective = `${toothless.join(', ')} never took effect (--allow-missing-faults permits this)`;
+export function describeGaps({ valid, toothless, shortfall }: BatchVerdict): string {
+  const remedy = valid === true ? '' : ' (--allow-missing-faults permits this)';
+  const ineffective = `${toothless.join(', ')} never took effect${remedy}`;
   return [shortfall, toothless.length > 0 && ineffective].filter(Boolean).join('; ');
 }
 
-/** Explains why a batch of valid runs is unknown or weak. */
-export function formatGaps(
+/** Counts the valid runs of a batch, and explains why they are unknown or weak together. */
+export function formatBatchVerdict(
   batch: BatchVerdict & { readonly results: readonly RunOutcome[] },
 ): string[] {
   const { valid, results } = batch;
   const gaps = describeGaps(batch);
-  if (gaps === '' || results.some((run) => run.valid !== true)) return [];
-  const label = valid === true ? '  weak         ' : '? unknown   ';
-  return [`${label}in ${plural(results.length, 'run')} ${gaps}`];
+  const runs = plural(results.length, 'run');
+  const passes = results.filter((run) => run.valid === true);
+  const hasGaps = gaps !== '' && passes.length === results.length;
+  if (hasGaps && valid !== true) return [`? unknown   in ${runs} ${gaps}`];
+  const weakRuns = passes.filter(({ weakReason }) => weakReason !== undefined).length;
+  const weak = hasGaps ? ' (weak)' : weakRuns > 0 ? ` (${count(weakRuns)} weak)` : '';
+  const verdict = `${verdictSign(valid).sign} ${count(passes.length)} of ${runs} valid${weak}`;
+  return [
+    ...(results.length > 1 ? [verdict] : []),
+    ...(hasGaps ? [`  weak         in ${runs} ${gaps}`] : []),
+  ];
 }
 
 /** Counts the runs with each signature that `--known` has accepted. */

@@ -1,9 +1,6 @@
 /** Runs the seeds of each variant of `hermes fuzz`, shows their progress and prints the results. */
-import { readFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { given } from '../../base/given.ts';
 import { formatFault, formatSchedule } from '../../nemesis/fault-text.ts';
-import { runsIn } from '../../history/store.ts';
 import { describeKnobs, formatRun, formatRunLine } from '../../report/run-text.ts';
 import { fuzzBatch } from '../../runner/fuzz-batch.ts';
 import type { FuzzRunOptions, FuzzResult } from '../../runner/fuzz-types.ts';
@@ -16,7 +13,7 @@ import { requestsSimulator } from '../../runner/setup/deployment.ts';
 import { listWarnings } from '../../runner/plan/plan-warnings.ts';
 import { warnOfIgnoredWords } from '../../runner/plan/nemesis-words.ts';
 import { canShowLiveView } from '../terminal.ts';
-import { formatGaps, unrecordedLines } from './batch-text.ts';
+import { formatBatchVerdict, unrecordedLines } from './batch-text.ts';
 import { trackChanges } from './changes.ts';
 import { describeUserCluster, headline } from './headline.ts';
 import { plainView, type View, warningLine } from './plain-view.ts';
@@ -83,6 +80,8 @@ export class FuzzSession implements Disposable {
   readonly #options: SessionOptions;
   readonly #signals: Signals;
   #view: View | undefined;
+  /** The warnings that the view of the latest run has printed on the terminal. */
+  #warnings: readonly string[] = [];
 
   constructor(options: SessionOptions) {
     this.#options = options;
@@ -122,7 +121,7 @@ export class FuzzSession implements Disposable {
     const batch = await (allSeeds.length > 1 && requestsSimulator(setup.request)
       ? this.#simulate(variant, lines)
       : this.#record(variant, lines));
-    if (!options.quiet) await printSummary(options, batch);
+    if (!options.quiet) printSummary(options, batch, this.#warnings);
     if (options.shard === undefined) return batch;
     // `hermes merge` sees only the shard's JSON document, so that includes the text.
     const text = batch.last === undefined ? '' : formatRun(batch.last);
@@ -153,8 +152,16 @@ export class FuzzSession implements Disposable {
       { ...options, several: allSeeds.length > 1, interrupt, abort },
       () => {
         this.#view?.close();
-        this.#view = makeView();
-        return this.#view;
+        const view = makeView();
+        this.#view = view;
+        return {
+          ...view,
+          onPlan: (plan, directory, warnings) => {
+            // If the result goes to a file, it must be complete by itself.
+            if (!isSilent(options) && process.stdout.isTTY) this.#warnings = warnings;
+            view.onPlan?.(plan, directory, warnings);
+          },
+        };
       },
       (result, isLast) => {
         this.#view?.close();
@@ -165,7 +172,7 @@ export class FuzzSession implements Disposable {
   }
 }
 
-async function printSummary(options: SessionOptions, batch: Batch): Promise<void> {
+function printSummary(options: SessionOptions, batch: Batch, warnings: readonly string[]): void {
   const { print, verbosity } = options;
   const { last } = batch;
   const brief = verbosity === 'quiet' && last?.verdict.valid === true;
@@ -175,10 +182,10 @@ async function printSummary(options: SessionOptions, batch: Batch): Promise<void
         ? formatRunLine(last)
         : formatRun(last, {
             verbose: verbosity === 'verbose',
-            suggestion: await suggestFailingRun(options, last),
+            warnings,
           }),
     );
-  if (batch.simulated === undefined) for (const line of formatGaps(batch)) print(line);
+  if (batch.simulated === undefined) for (const line of formatBatchVerdict(batch)) print(line);
 }
 
 /** Returns the invalid seed that ended a simulated batch, which is run again to record it. */
@@ -215,32 +222,4 @@ async function chooseView(options: SessionOptions): Promise<() => View> {
   if (options.quiet || !canShowLiveView()) return () => plainView(options.note);
   const { liveView } = await import('./live-view.tsx');
   return liveView;
-}
-
-/** An injectable bug that almost every run exposes. */
-const DEMO_BUG = 'read-while-invalid';
-
-/**
- * Suggests a command that demonstrates an invalid verdict, but only after the first valid run in the results directory.
- */
-async function suggestFailingRun(
-  { request, store }: SessionOptions,
-  last: FuzzResult,
-): Promise<string | undefined> {
-  const isDefaultStore =
-    last.plan.protocol === 'hermes' && last.plan.bugs.length === 0 && request.cluster === undefined;
-  if (last.verdict.valid !== true || !isDefaultStore || (await countValidRuns(store)) > 1)
-    return undefined;
-  return `hermes fuzz --bug ${DEMO_BUG}`;
-}
-
-/** Counts the valid runs in the results directory, stopping at two. */
-async function countValidRuns(store: string): Promise<number> {
-  let valid = 0;
-  for (const run of await runsIn(store)) {
-    const text = await readFile(join(run, 'results.json'), 'utf8').catch(() => '{}');
-    if (text.includes('"valid": true')) valid += 1;
-    if (valid > 1) return valid;
-  }
-  return valid;
 }

@@ -1,24 +1,19 @@
 import { count, duration, plural } from '../../base/format.ts';
+import { formatEstimate } from '../../base/time-left.ts';
 import { formatGroups, listNodes } from '../../nemesis/groups.ts';
+import { nameSystem } from '../../report/system-name.ts';
 import type { Line } from '../../report/text.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
+import { expectDurationMs, hasOpsTarget } from './run-length.ts';
 import { describePlacement } from '../../cluster/regions/regions.ts';
 import { isLibrary, isUnmanaged } from '../../base/deployment-facts.ts';
 
 /**
- * Formats the first line of a run, such as `hermes fuzz · seed 7 · hermes, 5 nodes, netns · rmw on 10 keys at a time ·
+ * Formats the first line of a run, such as `hermes fuzz · seed 7 · hermes protocol, 5 nodes, netns · rmw on 10 keys at a time ·
  * 5 clients, 2,000 operations`.
  */
 export function headline(plan: Plan, seeds = `seed ${plan.seed}`): string {
   const { workload, clients } = plan;
-  const end =
-    plan.upgrade === undefined
-      ? plan.untilHealed || plan.coverage
-        ? 'the faults end'
-        : 'the time limit'
-      : `the upgrade to ${plan.upgrade.version ?? plan.upgrade.path} ends`;
-  const isOpen = plan.ops >= 1_000_000 || plan.minOps !== undefined;
-  const limit = isOpen ? `operations until ${end}` : `${count(plan.ops)} operations`;
   return [
     'hermes fuzz',
     seeds,
@@ -29,14 +24,28 @@ export function headline(plan: Plan, seeds = `seed ${plan.seed}`): string {
         ? [`the steps of ${workload.name}`]
         : [
             `${workload.name} on ${plural(workload.keys, 'key')} at a time`,
-            `${plural(clients.count, 'client')}, ${limit}`,
+            `${plural(clients.count, 'client')}, ${describeLoad(plan)}`,
           ]),
   ].join(' · ');
 }
 
+const LONG_RUN_MS = 300_000;
+
+function describeLoad(plan: Plan): string {
+  const { upgrade, untilHealed, ops } = plan;
+  if (upgrade !== undefined) return `until the upgrade to ${upgrade.version ?? upgrade.path} ends`;
+  if (untilHealed !== undefined) return 'until the faults end';
+  const expectedMs = expectDurationMs(plan) ?? 0;
+  const length = formatEstimate(expectedMs);
+  if (!hasOpsTarget(plan)) return length ?? 'until the faults end';
+  const advice = expectedMs > LONG_RUN_MS ? ' (a higher --rate shortens it)' : '';
+  return `${count(ops)} operations${length === undefined ? '' : `, ${length}`}${advice}`;
+}
+
 function describeSystem(plan: Plan): string {
   if (isLibrary(plan)) return 'a library';
-  const system = plan.bugs.length > 0 ? `${plan.system} with ${plan.bugs.join(', ')}` : plan.system;
+  const name = nameSystem(plan);
+  const system = plan.bugs.length > 0 ? `${name} with ${plan.bugs.join(', ')}` : name;
   if (plan.services?.processes && !plan.exact)
     return `${system}, ${plural(plan.services.processes.ports.length, 'process', 'processes')}`;
   const size =

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import type { FaultKind } from '../../nemesis/fault.ts';
 import type { FaultRecord } from '../../runner/run/fault-record.ts';
 import { Live, type LiveState } from './live-view.tsx';
+import type { Progress } from '../../runner/run/run-record.ts';
 import { PLAN, progress } from './progress.case.ts';
 import { Rates } from './rates.ts';
 
@@ -58,13 +59,16 @@ test('a fault on every link hides neither the state of a node nor a more severe 
   ]);
 });
 
-test('shows the handovers, the updates and the time left within 80 columns', () => {
-  const plan = { ...PLAN, coverage: { handovers: 28, updates: 200 } } as typeof PLAN;
-  const coverage = { handovers: 30, updates: 163, leftNs: 30e9, share: 0.8 };
-  const frame = frameOf({ plan, getProgress: () => ({ ...progress(), coverage }) });
-  const visible = frame.replaceAll(/^(.{80}).+/gm, '$1');
-  expect(visible).toContain('30 handovers tried, 163 of 200 updates');
-  expect(visible).toContain('80 %  about 30 s left');
+test('the progress follows the faults, but waits for the requested operations and the final reads', () => {
+  const frameAt = (share: number, plan = PLAN, phase: Progress['phase'] = 'working') =>
+    frameOf({
+      plan,
+      getProgress: () => ({ ...progress(), phase, coverage: { leftNs: 30e9, share } }),
+    });
+  expect(frameAt(0.8, { ...PLAN, minOps: 100 })).toContain('80 %  about 30 s left');
+  expect(frameAt(1)).toContain(' 30 %');
+  expect(frameAt(1, PLAN, 'reading')).toContain(' 99 %');
+  expect(frameAt(1, PLAN, 'done')).toContain(' 100 %');
 });
 
 test('shows protocol-specific status', () => {

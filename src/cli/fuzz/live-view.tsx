@@ -21,18 +21,18 @@ import {
   formatOnlineCheck,
   formatOpening,
   PHASES,
-  runLeftMs,
   type View,
   violationText,
   warningLine,
 } from './plain-view.ts';
 import { Rates } from './rates.ts';
+import { measurePercent, runLeftMs } from './run-length.ts';
 
 const REDRAW_MS = 100;
 
-/** Returns the terminal's width, up to 80 columns. */
+/** Returns the terminal's width, up to 120 columns. */
 function columns(): number {
-  return Math.min(80, process.stderr.columns || 80);
+  return Math.min(120, process.stderr.columns || 80);
 }
 
 interface ShownStep {
@@ -191,11 +191,7 @@ function RunProgress({ plan, progress, rates }: RunProgressProps) {
   const { tally, phase } = progress;
   const totals = describeOutcomes(plan, progress);
   const healedFaults = progress.faults.filter(({ stopNs }) => stopNs !== undefined).length;
-  const share =
-    plan.upgrade === undefined && plan.untilHealed === undefined
-      ? Math.max(tally.invoked / plan.ops, progress.timeNs / 1e6 / plan.timeLimitMs)
-      : healedFaults / progress.faults.length;
-  const percent = Math.min(100, Math.floor(100 * (progress.coverage?.share ?? share)));
+  const percent = measurePercent(plan, progress);
   const activity = phase === 'working' ? progress.waiting : PHASES[phase];
   const bar = drawBar(percent);
   const onlineCheck = formatOnlineCheck(progress);

@@ -9,7 +9,7 @@ import {
   describeGaps,
   formatKnown,
   summarizeBatch,
-  formatGaps,
+  formatBatchVerdict,
   unrecordedLines,
 } from './batch-text.ts';
 
@@ -21,7 +21,7 @@ export function mergedLines(merged: MergedBatch): string[] {
   return [
     ...(simulated === undefined ? [] : summarizeBatch({ ...simulated, valid })),
     ...recordedLines(merged),
-    ...(simulated === undefined ? formatGaps(merged) : []),
+    ...(simulated === undefined ? formatBatchVerdict(merged) : []),
     ...formatKnown(merged.results),
     ...problemLines(merged),
   ];

@@ -1,13 +1,9 @@
 import { expect, test, vi } from 'vitest';
 import { Tally } from '../../runner/run/tally.ts';
-import {
-  formatOnlineCheck,
-  plainView,
-  progressLine,
-  runLeftMs,
-  violationText,
-} from './plain-view.ts';
+import { formatOnlineCheck, plainView, progressLine, violationText } from './plain-view.ts';
+import { headline } from './headline.ts';
 import { PLAN, progress } from './progress.case.ts';
+import { runLeftMs } from './run-length.ts';
 
 test('a progress line shows the time, operations, outcomes and the latest fault, if it is new', () => {
   expect(progressLine(PLAN, progress())).toBe(
@@ -17,6 +13,14 @@ test('a progress line shows the time, operations, outcomes and the latest fault,
   expect(progressLine(PLAN, { ...progress(), phase: 'reading' })).toMatch(
     /reading every key on every node$/,
   );
+});
+
+test('operations are counted towards a total only if the run ends there', () => {
+  expect(progressLine({ ...PLAN, ops: 100 }, progress())).toContain('600 invoked');
+  const faults = progress().faults.map(({ fault }) => fault);
+  const timed = { ...PLAN, faults, timeLimitMs: 3000 };
+  expect(progressLine(timed, progress())).toContain('600 invoked');
+  expect(headline(timed)).toMatch(/5 clients, about 3 s$/);
 });
 
 test('a suite without commands shows no counts of operations', () => {

@@ -4,18 +4,16 @@
  */
 import { count, duration, formatSeconds, plural } from '../../base/format.ts';
 import { printable } from '../../base/printable.ts';
-import { formatTimeLeft, msLeft } from '../../base/time-left.ts';
+import { formatTimeLeft } from '../../base/time-left.ts';
 import { LINEARIZABLE_UPDATES } from '../../checkers/check-names.ts';
 import { describeKnownCauses } from '../../report/failure-context.ts';
 import { labelled } from '../../report/text.ts';
-import { type CoverageGoal, hasHandovers, scheduleEndNs } from '../../nemesis/fault.ts';
-import type { CoverageProgress } from '../../runner/run/coverage.ts';
 import type { Progress, OnlineViolation } from '../../runner/run/run-record.ts';
 import type { FuzzObserver } from '../../runner/fuzz-types.ts';
 import { outcomeTexts } from '../../runner/run/tally.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
-import { UNLIMITED_OPS } from '../../runner/plan/plan-limits.ts';
 import { describeUserCluster, headline } from './headline.ts';
+import { hasOpsTarget, runLeftMs } from './run-length.ts';
 
 const PROGRESS_INTERVAL_MS = 3000;
 const CHANGE_POLL_MS = 100;
@@ -128,18 +126,6 @@ function hasNoCommands({ suite }: Plan, { tally }: Progress): boolean {
   return suite?.mode === 'commands' && tally.invoked === 0;
 }
 
-/** Formats the count that the run is waiting for, which is that of the handovers at first. */
-function formatCoverage(done: CoverageProgress, goal: CoverageGoal): string {
-  const { episodeFaults } = done;
-  if (episodeFaults !== undefined)
-    return `${episodeFaults.done} of ${episodeFaults.total} faults in episodes`;
-  if (done.handovers < goal.handovers)
-    return `${done.handovers} of ${goal.handovers} handovers tried`;
-  const handovers = `${plural(done.handovers, 'handover')} tried`;
-  if (done.updates >= goal.updates) return handovers;
-  return `${handovers}, ${done.updates} of ${goal.updates} updates`;
-}
-
 export function formatOpening({
   name,
   done,
@@ -148,30 +134,6 @@ export function formatOpening({
 }: NonNullable<Progress['opening']>): string {
   if (total === 0) return activity ?? `listing the ${name}`;
   return `${count(done)} of ${count(total)} ${name}${activity === undefined ? '' : `, ${activity}`}`;
-}
-
-/**
- * Estimates the milliseconds until the last operation and fault end. Returns undefined if that is not yet known or
- * already past.
- */
-export function runLeftMs(
-  { ops, faults, timeLimitMs, upgrade, untilHealed }: Plan,
-  { phase, timeNs, tally, coverage, waiting }: Progress,
-): number | undefined {
-  if (waiting !== undefined) return undefined;
-  if (coverage !== undefined) return phase === 'working' ? coverage.leftNs / 1e6 : undefined;
-  const nowMs = timeNs / 1e6;
-  // The outages of handovers hold the operations back, so their rate says little about the time that is left.
-  const isScheduled = hasHandovers(faults) && nowMs < scheduleEndNs(faults) / 1e6;
-  const workMs = isScheduled ? 0 : msLeft(tally.invoked, ops, nowMs);
-  if (
-    phase !== 'working' ||
-    workMs === undefined ||
-    upgrade !== undefined ||
-    untilHealed !== undefined
-  )
-    return undefined;
-  return Math.min(Math.max(workMs, scheduleEndNs(faults) / 1e6 - nowMs), timeLimitMs - nowMs);
 }
 
 /** Describes a violation in a running test, whether it is known, and what happens next. */
@@ -222,14 +184,10 @@ export const PHASES = {
   done: 'done',
 } as const satisfies Record<Progress['phase'], string>;
 
-/** If the load ends with the schedule, as in a rolling upgrade, the number of operations has no known total. */
+/** A test file may exceed its planned operations, because its schedules and traps add calls. */
 export function formatInvoked(plan: Plan, progress: Progress): string {
   if (hasNoCommands(plan, progress)) return 'no commands';
-  const { ops, upgrade, untilHealed, suite } = plan;
-  const { tally, coverage } = progress;
-  if (plan.coverage !== undefined && coverage !== undefined)
-    return `${count(tally.invoked)} invoked, ${formatCoverage(coverage, plan.coverage)}`;
-  const endsWithFaults = upgrade !== undefined || untilHealed !== undefined;
-  const isCounted = !endsWithFaults && ops !== UNLIMITED_OPS && suite?.mode !== 'commands';
-  return `${count(tally.invoked)} ${isCounted ? `of ${count(ops)}` : 'invoked'}`;
+  const { invoked } = progress.tally;
+  const isCounted = hasOpsTarget(plan) && invoked <= plan.ops;
+  return `${count(invoked)} ${isCounted ? `of ${count(plan.ops)}` : 'invoked'}`;
 }

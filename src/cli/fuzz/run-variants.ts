@@ -6,7 +6,7 @@ import { formatRun } from '../../report/run-text.ts';
 import { sideBySide } from '../../report/side-by-side.ts';
 import { aligned } from '../../report/text.ts';
 import { verdictLine } from '../../report/verdict-text.ts';
-import { describeGaps, formatGaps, formatKnown, summarizeBatch } from './batch-text.ts';
+import { describeGaps, formatBatchVerdict, formatKnown, summarizeBatch } from './batch-text.ts';
 import { type Batch, FuzzSession, type SessionOptions } from './fuzz-session.ts';
 import { listModes, prepareVariants, type Variant } from './variants.ts';
 
@@ -45,7 +45,7 @@ function formatBatchLine(batch: Batch | undefined): string {
   if (batch === undefined) return '? unknown   not run, because of the interrupt';
   const { valid, last, simulated } = batch;
   if (last !== undefined && last.verdict.valid === valid) return verdictLine(last.verdict);
-  return (simulated ? summarizeBatch(simulated) : formatGaps(batch))[0] ?? '';
+  return (simulated ? summarizeBatch(simulated) : formatBatchVerdict(batch))[0] ?? '';
 }
 
 /** The batches of the first build precede those of the second. */

@@ -89,7 +89,7 @@ function fuzzWith(prelude: string, mayExit: string, flags: string) {
       },
     };`,
   );
-  const all = `--runtime process --workload register --rate 200 --seed 1 ${flags}`;
+  const all = `--runtime process --workload register --rate 200 --seed 1 --verbose ${flags}`;
   return start(['fuzz', '--target', target, '--store', dir, ...all.split(' ')]).ended;
 }
 

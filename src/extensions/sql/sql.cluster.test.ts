@@ -129,7 +129,7 @@ describe.each(DIALECTS)('%s', (dialect) => {
   test.each(selectVariants(VERDICTS[dialect], ({ inCi }) => inCi))(
     '$name',
     async ({ text, flags = '', code, output, user = 'app' }) => {
-      const ended = await fuzz(server, user, text, ...flags.split(' ').filter(Boolean)).ended;
+      const ended = await fuzz(server, user, text, '-v', ...flags.split(' ').filter(Boolean)).ended;
       const printed = (ended.stdout + ended.stderr).replaceAll(/\s+/g, ' ');
       expect(ended.code, printed).toBe(code);
       expect(printed).toMatch(output);

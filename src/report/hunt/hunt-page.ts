@@ -66,7 +66,7 @@ export function huntPage(result: HuntResult): string {
         ${definitions(advice)}`
     }
     <h2>Coverage</h2>
-    ${definitions([...coverageLines(result, true), ...labelRows('notes', notes)])}
+    ${definitions([...coverageLines(result, true), ...labelRows('note', notes)])}
     <h2>Repeat the hunt</h2>
     ${command(huntCommand(result))}`;
   return escapeBidi(

@@ -66,7 +66,7 @@ export function formatHunt(result: HuntResult, { verbose }: { readonly verbose: 
     formatLines(
       withText([
         ...coverageLines(result, verbose),
-        ...labelRows('notes', result.notes),
+        ...labelRows('note', result.notes),
         ['report', dir && `${formatDirectory(dir)}${HUNT_FILES.report}`],
         ['repeat', huntCommand(result)],
       ]),

@@ -18,7 +18,7 @@ const MAX_HANDOVER_SECONDS = 40;
 /** The operation count of a run that its time limit or its last fault ends first. */
 export const UNLIMITED_OPS = 1_000_000;
 /** The time allowed for the operations that remain after the last fault. */
-const DEFAULT_LIMIT_MS = 60_000;
+export const DEFAULT_LIMIT_MS = 60_000;
 /** The time allowed for a node to recover from a fault that the run waits for, such as a step of a rolling upgrade. */
 const NODE_RECOVERY_MS = 60_000;
 

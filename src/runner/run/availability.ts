@@ -11,7 +11,7 @@ import { nameKind } from '../../nemesis/fault.ts';
 import { KINDS, getShapeSpec } from '../../nemesis/kinds.ts';
 import { findStandingFaults } from '../../nemesis/standing-faults.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import type { FaultRecord } from './fault-record.ts';
+import { type FaultRecord, isSkipped } from './fault-record.ts';
 import type { TimedChange } from './node-changes.ts';
 
 export interface Availability {
@@ -125,7 +125,9 @@ export function availabilityByKind(
   faults: readonly FaultRecord[],
   service: Pick<Availability, 'faults'>,
 ): KindAvailability[] {
-  const startedFaults = faults.filter(({ startNs }) => startNs !== undefined);
+  const startedFaults = faults.filter(
+    (record) => record.startNs !== undefined && !isSkipped(record),
+  );
   return [...Map.groupBy(startedFaults, ({ fault }) => nameKind(fault))].map(([kind, records]) => {
     const measurements = records.flatMap(({ fault }) => service.faults[fault.id] ?? []);
     const times = measurements

@@ -5,11 +5,6 @@ import type { Access } from '../clients/updates.ts';
 import type { FaultRecord } from './fault-record.ts';
 
 export interface CoverageProgress {
-  /** The handovers that have ended, and the updates that were acknowledged since the first fault began. */
-  readonly handovers: number;
-  readonly updates: number;
-  /** Once the episodes have begun, the number of their faults that have been healed, and the total. */
-  readonly episodeFaults?: { readonly done: number; readonly total: number };
   readonly leftNs: number;
   /** The estimated share of the faults that is over. It never falls below that of the last `advance`. */
   readonly share: number;
@@ -80,7 +75,7 @@ export class CoverageMeter {
     const leftNs = this.#share === 1 ? 0 : this.#estimateLeftNs(nowNs);
     const stepNs = nowNs - this.#measuredNs;
     const share = this.#share + (stepNs > 0 ? ((1 - this.#share) * stepNs) / (leftNs + stepNs) : 0);
-    return { handovers: this.#handovers, updates: this.#updates, leftNs, share };
+    return { leftNs, share };
   }
 
   /** Measures the progress and keeps its share, so that later estimates spread only the rest. */

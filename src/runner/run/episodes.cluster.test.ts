@@ -30,17 +30,17 @@ async function fuzz(defect: Defect | '', ...flags: string[]) {
 test(
   'a plain run has episodes, maintenance and a part with the default settings',
   async () => {
-    const { code, summary, results, settings, read } = await fuzz('');
+    const { code, summary, results, settings, read } = await fuzz('', '--verbose');
     expect([code, results.valid]).toEqual([0, true]);
     expect(summary).toMatch(
-      /episodes \d+ with \d+ faults, \d+ of them on the leader; a leader was removed/,
+      /episodes \d+ periods with \d+ random faults, \d+ of them on the leader; a leader was removed/,
     );
     expect(summary).toMatch(/compact in the background, completed \d\d+ times/);
-    expect(summary).toContain('(from the seed), and the defaults after');
-    expect(results.untested?.join()).not.toMatch(/leader|default settings|compact|catch-up/);
+    expect(summary).toContain('chosen by the seed), and the defaults after');
+    expect(results.untested?.join()).not.toMatch(/leader|default settings|compact|catches up/);
     // The store keeps its files outside the data directories.
-    expect(results.untested?.filter((each) => each.includes('episode'))).toEqual([
-      'disk and power in an episode (it had no effect)',
+    expect(results.untested?.filter((each) => each.includes('heavy load'))).toEqual([
+      'disk and power under heavy load (it had no effect)',
     ]);
     // The trial restart precedes the load.
     expect(settings).toEqual(['knob', 'defaults', 'knob', 'defaults']);

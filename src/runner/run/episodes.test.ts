@@ -19,7 +19,7 @@ async function simulate(flags: PlanRequest, amend = (plan: Plan) => plan) {
   const actions = faults.filter(({ fault }) => fault.episode && !fault.accompanies);
   // Simulated nodes have no disk steps.
   const untested = listUntestedPhases(plan, faults, context).filter(
-    (each) => !each.startsWith('disk steps'),
+    (each) => !each.startsWith('crashes between file operations'),
   );
   return { verdict, runRecord, events: history.events, faults, actions, untested };
 }
@@ -69,7 +69,9 @@ test('the episodes end if a fragile system does not settle, and the rest is not 
   const { verdict, actions, untested } = await simulate({ protocol: 'hermes' }, withoutPatience);
   expect(verdict.valid).toBe(true);
   expect(actions.filter(({ startNs }) => startNs !== undefined)).toEqual([]);
-  expect(untested).toEqual([expect.stringMatching(/^episodes \(.* did not serve again\)$/)]);
+  expect(untested).toEqual([
+    expect.stringMatching(/^random faults under heavy load \(.* did not serve again\)$/),
+  ]);
 });
 
 test('a run without handovers lists a planned catch-up that did not occur', async () => {
@@ -112,8 +114,8 @@ test('the phases that have an obstacle are listed as not tested', async () => {
   const { runRecord } = await simulatePlan(plan);
   expect(listUntestedFaults(plan, runRecord.faults, context)).toEqual(
     expect.arrayContaining([
-      'handovers (they need partition in --nemesis)',
-      expect.stringMatching(/^disk steps \(.+\)$/),
+      'moving partitions (they need partition in --nemesis)',
+      expect.stringMatching(/^crashes between file operations \(.+\)$/),
     ]),
   );
 });

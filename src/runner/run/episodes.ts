@@ -2,13 +2,13 @@
 import { isSimulated } from '../../base/deployment-facts.ts';
 import { joinList } from '../../base/format.ts';
 import { given } from '../../base/given.ts';
-import { findEpisodesNs, hasHandovers, restoresDefaults } from '../../nemesis/fault.ts';
+import { type Fault, findEpisodesNs, hasHandovers, restoresDefaults } from '../../nemesis/fault.ts';
 import { CATCH_UP } from '../../nemesis/schedules/episode-scripts.ts';
 import { FAULT_KINDS } from '../../nemesis/kinds.ts';
 import type { PlanContext } from '../plan/plan-context.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { CoverageProgress } from './coverage.ts';
-import type { FaultRecord } from './fault-record.ts';
+import { type FaultRecord, isSkipped } from './fault-record.ts';
 
 export interface EpisodeResults {
   /** The episodes in which a fault took effect. */
@@ -26,9 +26,19 @@ export interface EpisodeResults {
   readonly bulkBytes?: number;
 }
 
-/** For the progress, the waits are assumed to prolong each fault by this factor, and the handovers to take this share of the time. */
-const SLOWDOWN = 2;
-const HANDOVERS_SHARE = 2 / 3;
+/** An episode mostly waits for load and for recovery, so the planned lengths of its faults say little about its duration. */
+const EXPECTED_EPISODE_NS = 4e9;
+/** The expected duration counts like this many measured ones, so that the estimate does not jump. */
+const PRIOR_WEIGHT = 4;
+/** The share of the progress that the handovers get. */
+const HANDOVERS_SHARE = 0.4;
+
+/** The summary names a phase by what it tests. */
+const PHASE_NAMES: Readonly<Record<string, string>> = {
+  handovers: 'moving partitions',
+  episodes: 'random faults under heavy load',
+  'disk steps': 'crashes between file operations',
+};
 
 export function countEpisodes(
   records: readonly FaultRecord[],
@@ -59,6 +69,11 @@ function countCatchUps(records: readonly FaultRecord[]): number {
   }).length;
 }
 
+/** Estimates how long the episodes of a plan take. */
+export function expectEpisodesNs(faults: readonly Fault[]): number {
+  return EXPECTED_EPISODE_NS * new Set(faults.flatMap(({ episode }) => episode?.number ?? [])).size;
+}
+
 /** Extends the progress of the handovers to the episodes that follow them. */
 export function addEpisodes(
   handovers: CoverageProgress,
@@ -66,16 +81,19 @@ export function addEpisodes(
 ): CoverageProgress {
   const planned = listActions(records);
   if (planned.length === 0) return handovers;
-  const done = planned.filter(({ stopNs }) => stopNs !== undefined).length;
-  const leftNs = SLOWDOWN * planned.slice(done).reduce((sum, { fault }) => sum + fault.forNs, 0);
-  if (planned[0]?.startNs === undefined)
-    return {
-      ...handovers,
-      leftNs: handovers.leftNs + leftNs,
-      share: HANDOVERS_SHARE * handovers.share,
-    };
-  const share = HANDOVERS_SHARE + ((1 - HANDOVERS_SHARE) * done) / planned.length;
-  return { ...handovers, episodeFaults: { done, total: planned.length }, leftNs, share };
+  const episodes = Map.groupBy(planned, ({ fault }) => fault.episode?.number);
+  const stopsNs = Array.from(episodes.values(), (own) => own.at(-1)?.stopNs ?? []).flat();
+  const done = stopsNs.length;
+  const startNs = Math.min(...planned.map((record) => record.startNs ?? Infinity));
+  const isWaiting = startNs === Infinity;
+  const spentNs = Math.max(0, Math.max(...stopsNs) - startNs);
+  const meanNs = (PRIOR_WEIGHT * EXPECTED_EPISODE_NS + spentNs) / (PRIOR_WEIGHT + done);
+  return {
+    leftNs: (isWaiting ? handovers.leftNs : 0) + (episodes.size - done) * meanNs,
+    share: isWaiting
+      ? HANDOVERS_SHARE * handovers.share
+      : HANDOVERS_SHARE + ((1 - HANDOVERS_SHARE) * done) / episodes.size,
+  };
 }
 
 /** Returns when the nodes were restarted with the default settings, if they were. */
@@ -92,13 +110,17 @@ export function listUntestedPhases(
   const { omittedPhases = {}, omittedActions = {}, workload, faults } = plan;
   // A test file has its own schedule.
   if (workload.isTest) return [];
-  const phases = Object.entries(omittedPhases).map(([name, obstacle]) => `${name} (${obstacle})`);
+  const phases = Object.entries(omittedPhases).map(
+    ([name, obstacle]) => `${PHASE_NAMES[name] ?? name} (${obstacle})`,
+  );
   const planned = listActions(records);
   const dropped = planned.find(({ startNs, error }) => startNs === undefined && error)?.error;
   const catchUps =
     countCatchUps(planned) > 0 || isSimulated(context)
       ? []
-      : [`catch-ups (${omittedActions[CATCH_UP] ?? dropped ?? 'the run was too short'})`];
+      : [
+          `faults while a node catches up (${omittedActions[CATCH_UP] ?? dropped ?? 'the run was too short'})`,
+        ];
   if (!hasHandovers(faults) || findEpisodesNs(faults) === undefined)
     return faults.some(({ episode }) => episode?.action === CATCH_UP)
       ? [...phases, ...catchUps]
@@ -106,11 +128,12 @@ export function listUntestedPhases(
   const explain = (kind: string): string => {
     const own = planned.find(({ fault }) => fault.kind === kind);
     const failure = own?.error ?? own?.details?.[0] ?? dropped;
+    if (own !== undefined && isSkipped(own)) return 'hermes skipped it to preserve the data';
     const hasStarted = own?.startNs !== undefined;
     return failure ?? (hasStarted ? 'it had no effect' : 'the run was too short');
   };
   if (!planned.some(({ bitten }) => bitten))
-    return [...phases, `episodes (${explain(planned[0]?.fault.kind ?? '')})`];
+    return [...phases, `${PHASE_NAMES['episodes']} (${explain(planned[0]?.fault.kind ?? '')})`];
   // Another entry says why a system does not support membership changes.
   const missing = FAULT_KINDS.filter(
     (kind) =>
@@ -121,7 +144,7 @@ export function listUntestedPhases(
   const groups = Map.groupBy(missing, (kind) => omittedActions[kind] ?? explain(kind));
   return [
     ...phases,
-    ...Array.from(groups, ([reason, kinds]) => `${joinList(kinds)} in an episode (${reason})`),
+    ...Array.from(groups, ([reason, kinds]) => `${joinList(kinds)} under heavy load (${reason})`),
     ...listUntestedLeaders(plan, planned, context),
     ...catchUps,
   ];

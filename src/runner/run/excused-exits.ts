@@ -82,9 +82,8 @@ function describeExit(exit: ExcusedExit): string {
   return `${exit.node} exited ${exit.excuse} (${status})`;
 }
 
-/** The last line of a node that ends in an ordinary way after every removal would only lengthen the summary. */
+/** The log does not explain a SIGKILL that a fault caused, nor the ordinary exit that follows every removal. */
 function isRoutine(exit: ExcusedExit): boolean {
-  return (
-    exit.effect === 'note' && classifyExit(exit) === 'error' && findError(exit.log) === undefined
-  );
+  const isOrdinary = classifyExit(exit) === 'error' && findError(exit.log) === undefined;
+  return exit.effect === 'note' && (exit.signal === 'SIGKILL' || isOrdinary);
 }

@@ -96,3 +96,8 @@ export function measureFaultMs({ fault, startNs, endNs }: FaultRecord): number {
   // The record of a long outage also covers the wait for an idle application.
   return Math.round(Math.min(endNs - startNs, isLongOutage(fault) ? fault.forNs : Infinity) / 1e6);
 }
+
+/** Returns whether hermes spared all nodes of a fault, so that nothing was injected. */
+export function isSkipped({ nodes, counters }: Pick<FaultRecord, 'nodes' | 'counters'>): boolean {
+  return nodes.length === 0 && 'spared' in counters;
+}

@@ -56,7 +56,7 @@ describe.skipIf((await netnsSkipReason()) !== undefined)('the final tour', () =>
   test('passes on correct replicas, also in a replay (nightly)', async () => {
     const { valid, files, finalTour } = await fuzz();
     expect([valid, finalTour]).toEqual([true, { partitions: 3, served: 3 }]);
-    const { stdout } = await start(['replay', files.dir, '--store', store]).ended;
+    const { stdout } = await start(['replay', files.dir, '--store', store, '-v']).ended;
     expect(stdout).toContain('3 of 3 majorities served every key');
   }, 240_000);
 });

@@ -182,7 +182,7 @@ function checkCoverage(run: RunEvents, requirements: Requirements): Obligation |
   const names = required.flatMap(({ handover }) => handover?.completes ?? []);
   const untried = listUntried(names, run.faults).map((name) => `"${name}"`);
   if (untried.length === 0) return undefined;
-  const moves = `the moves ${joinList(untried)}`;
+  const moves = `the partition sequences ${joinList(untried)}`;
   if (run.interrupted) return describeShortfall(`the run ended before ${moves}`, 'let it finish');
   if (run.faults.every(({ stopNs = 0 }) => stopNs < coverage.limitNs))
     return describeShortfall(

@@ -16,7 +16,7 @@ import type { Plan } from '../plan/plan.ts';
 import { findDefaultsNs } from './episodes.ts';
 import type { FaultRecord } from './fault-record.ts';
 
-const NEEDS_OWN_NODES = 'needs nodes that the run starts';
+const NEEDS_OWN_NODES = 'only possible if the run starts its own nodes';
 /** More knobs than this are only counted, to keep the summary short. */
 const MAX_NAMED_KNOBS = 3;
 
@@ -81,8 +81,8 @@ function describeKnobs({ args = [], options }: Plan, context: PlanContext): stri
   if (unused.length === 0) return undefined;
   const knobs =
     unused.length > MAX_NAMED_KNOBS
-      ? plural(unused.length, 'knob')
-      : `the ${unused.length === 1 ? 'knob' : 'knobs'} ${joinList(unused)}`;
+      ? plural(unused.length, 'other server setting')
+      : `the ${unused.length === 1 ? 'server setting' : 'server settings'} ${joinList(unused)}`;
   return `${knobs} (${ownsNodes(context) ? 'try hermes hunt' : NEEDS_OWN_NODES})`;
 }
 

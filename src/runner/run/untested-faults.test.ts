@@ -48,8 +48,8 @@ test('a sequence of moves that was not tried is listed with its reason', () => {
     { name: 'c', obstacle: 'no disk' },
   ];
   expect(list(DELAYED, { sequences })).toEqual([
-    'the moves "a" (the run was too short)',
-    'the moves "b" and "c" (no disk)',
+    'the partition sequences "a" (the run was too short)',
+    'the partition sequences "b" and "c" (no disk)',
   ]);
 });
 
@@ -101,15 +101,17 @@ test('a maintenance operation is listed unless it preceded a fault', () => {
 test('a knob is listed unless the seed or the user has set it', () => {
   const knobs = () => ({ cache: [{ args: ['--cache=1'] }], snapshots: [{ args: ['8'] }] });
   const listWith = (...args: string[]) => list(DELAYED, { args }, { knobs });
-  expect(listWith()).toEqual(['the knobs "cache" and "snapshots" (try hermes hunt)']);
-  expect(listWith('8')).toEqual(['the knob "cache" (try hermes hunt)']);
+  expect(listWith()).toEqual(['the server settings "cache" and "snapshots" (try hermes hunt)']);
+  expect(listWith('8')).toEqual(['the server setting "cache" (try hermes hunt)']);
   expect(listWith('8', '--cache=7')).toEqual([]);
 });
 
 test('many knobs are counted, without the options that the plan sets', () => {
   const values = ['a', 'b', 'c', 'd', 'e'].map((name) => [name, [{ options: [`${name}=1`] }]]);
   const knobs = () => Object.fromEntries(values);
-  expect(list(DELAYED, { options: { a: 1 } }, { knobs })).toEqual(['4 knobs (try hermes hunt)']);
+  expect(list(DELAYED, { options: { a: 1 } }, { knobs })).toEqual([
+    '4 other server settings (try hermes hunt)',
+  ]);
 });
 
 test('the other modes are counted, and one is suggested', () => {
@@ -126,8 +128,8 @@ test('no flag is suggested for nodes that hermes did not start', () => {
   const knobs = () => ({ cache: [{ args: ['--cache=1'] }] });
   const target = { members, knobs, maintenance: { compact: async () => {} } };
   expect(list(DELAYED, {}, target, { runtime: 'address etcd://db' })).toEqual(
-    ['member', 'compact', 'the knob "cache"'].map(
-      (name) => `${name} (needs nodes that the run starts)`,
+    ['member', 'compact', 'the server setting "cache"'].map(
+      (name) => `${name} (only possible if the run starts its own nodes)`,
     ),
   );
 });

@@ -68,7 +68,7 @@ function listUntestedMoves(
   return [
     ...Array.from(groups, ([reason, group]) => {
       const names = joinList(group.map(({ name }) => `"${name}"`));
-      return `the moves ${names} (${reason})`;
+      return `the partition sequences ${names} (${reason})`;
     }),
     ...(lacksCrash ? ['a crash after a disk write (none was observed in the data directory)'] : []),
   ];

@@ -101,12 +101,12 @@ function describeWorkload({ plan, isSizeIrrelevant }: Recipe): string {
 
 /** Returns one line of progress about a recipe. */
 export function summarizeRecipe(report: RecipeReport): string {
-  const { title, symptom, shows, settings, confirmed, failures, tries, dir, again } = report;
+  const { title, shows, settings, confirmed, failures, tries, dir, again } = report;
   const name = basename(dir).replace('-', ' ');
   if (confirmed)
     return `${name} is confirmed: it failed in ${failures} of ${plural(tries, 'new run')}`;
   const configuration = settings.length === 0 ? '' : ` (${settings.join(' ')})`;
-  return `${name} for ${symptom === 'consistency' ? 'an inconsistency' : shows[0]}: ${title}${configuration}; ${again}`;
+  return `${name} repeats the failure (${shows[0]}) with: ${title}${configuration}; ${again}`;
 }
 
 /** Describes the faults that preceded a violation. */

@@ -5,7 +5,7 @@ import { cutRun } from '../diagnosis/cut-run.ts';
 import { Diagnosis, type DiagnosisOptions, type RecipeRunner } from '../diagnosis/diagnosis.ts';
 import type { DiagnosisResult } from '../diagnosis/diagnosis-result.ts';
 import { listRecipeDirectories } from '../diagnosis/recipe-files.ts';
-import { describeCut, nameStep, summarizeRecipe } from '../diagnosis/recipe-text.ts';
+import { describeCut, formatTitle, nameStep, summarizeRecipe } from '../diagnosis/recipe-text.ts';
 import { getSymptom } from '../trials/symptom.ts';
 import { JobLimit } from '../trials/job-limit.ts';
 import { listKnobs } from '../diagnosis/knobs.ts';
@@ -51,8 +51,14 @@ export async function diagnoseRun(
     onRecipe: (report) => print(summarizeRecipe(report)),
   });
   const queue = createDrainingQueue<Recipe>(new JobLimit(initialJobs, options.width));
+  let trials = 0;
   const runner: RecipeRunner = (recipe, seed, stop) =>
-    queue.add(recipe, stop, () => runRecipe(setup, recipe, seed, diagnosis.trialStore, stop));
+    queue.add(recipe, stop, async () => {
+      const trial = await runRecipe(setup, recipe, seed, diagnosis.trialStore, stop);
+      const why = trial.outcome === 'inconclusive' ? ` (${trial.why})` : '';
+      if (!stop.aborted) print(`trial ${++trials}: ${formatTitle(recipe)}: ${trial.outcome}${why}`);
+      return trial;
+    });
   const settings = {
     args: plan.args,
     options: Object.entries(plan.options).map((entry) => entry.join('=')),

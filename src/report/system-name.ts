@@ -1,0 +1,6 @@
+import type { Plan } from '../runner/plan/plan.ts';
+
+/** Names the system under test. The built-in store is named after its protocol, which may be mistaken for the tool. */
+export function nameSystem({ system, protocol }: Pick<Plan, 'system' | 'protocol'>): string {
+  return system === protocol ? `${system} protocol` : system;
+}
