@@ -78,7 +78,9 @@ test('a run without handovers lists a planned catch-up that did not occur', asyn
   const flags = { protocol: 'raft', runtime: 'process', nemesis: ['kill'] } as const;
   const { request, context } = await prepareTest(flags);
   const plan = makePlan(request, TEST_SEED, context);
-  expect(listUntestedPhases(plan, [], context)).toContain('catch-ups (the run was too short)');
+  expect(listUntestedPhases(plan, [], context)).toContain(
+    'faults while a node catches up (the run was too short)',
+  );
 });
 
 test('with a time limit, the episodes follow the handovers until it is nearly over', async () => {

@@ -1,6 +1,6 @@
 /** Describes recipes in words. */
 import { basename } from 'node:path';
-import { count, duration, plural } from '../../base/format.ts';
+import { count, duration, joinList, plural } from '../../base/format.ts';
 import { formatMoment } from '../../nemesis/fault-text.ts';
 import { describePayloads } from '../../runner/plan/plan-payloads.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
@@ -52,15 +52,17 @@ export function listSettings({ mode, args = [], options, bugs }: Plan): string[]
 export function formatTitle({ steps, plan, schedule }: Recipe): string {
   if (steps.length === 0)
     return `${plan.workload.name}, without faults${plan.final.tour ? ' before the final tour' : ''}`;
-  const name = (step: Step): string => `${nameWithMoment(step)}${step.isAdded ? ' (added)' : ''}`;
+  const name = (step: Step): string =>
+    `${step.handover === undefined ? nameWithMoment(step) : 'moving partitions'}${step.isAdded ? ' (added)' : ''}`;
   const sequence = listRepeated(steps).map((step, i, all) =>
     i === 0 ? name(step) : `, ${overlaps(step, all[i - 1]) ? 'meanwhile' : 'then'} ${name(step)}`,
   );
+  const background = steps
+    .filter(({ isBackground }) => isBackground)
+    .map((step) => (schedule === undefined ? `${name(step)} throughout` : name(step)));
   return [
     `${sequence.join('')}${findCommonNode(steps) === undefined ? '' : ' on the same node'}`,
-    ...steps
-      .filter(({ isBackground }) => isBackground)
-      .map((step) => (schedule === undefined ? `${name(step)} throughout` : name(step))),
+    joinList(background),
   ]
     .filter(Boolean)
     .join(', with ');
@@ -106,7 +108,7 @@ export function summarizeRecipe(report: RecipeReport): string {
   if (confirmed)
     return `${name} is confirmed: it failed in ${failures} of ${plural(tries, 'new run')}`;
   const configuration = settings.length === 0 ? '' : ` (${settings.join(' ')})`;
-  return `${name} repeats the failure (${shows[0]}) with: ${title}${configuration}; ${again}`;
+  return `${name} repeats the failure (${shows[0]}): ${title}${configuration}; ${again}`;
 }
 
 /** Describes the faults that preceded a violation. */
