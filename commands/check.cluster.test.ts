@@ -68,7 +68,7 @@ test.each([
   expect(alone?.stdout.includes('the run was')).toBe(ofRun !== ofHistory);
 });
 
-test("prints a run's caveat and the finding that it resembles below the verdict", async () => {
+test("prints a run's caveat and the finding that it resembles below the evidence", async () => {
   const run = mkdtempSync(join(dir, 'run-'));
   copyFileSync(INVALID, join(run, 'history.jsonl'));
   const flags = ['--target', 'redis', '--nemesis', 'kill', '--bin', process.execPath];
@@ -80,7 +80,7 @@ test("prints a run's caveat and the finding that it resembles below the verdict"
     /^✘ invalid .* to show it.* caveat This is probably not a bug: .* --mode no-failover, .* resembles redis-lost-writes/,
   );
   expect(readFileSync(join(run, 'history.check.html'), 'utf8')).toMatch(
-    /<\/h1>\s*<dl>\s*<dt>caveat[^]*<a href="https:\/\/aphyr\.com/,
+    /<\/h1>[^]*<dl>\s*<dt>caveat[^]*<a href="https:\/\/aphyr\.com/,
   );
 });
 

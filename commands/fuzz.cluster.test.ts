@@ -123,9 +123,7 @@ describe('a run', () => {
       '--seed',
       '5',
     );
-    expect(run).toMatchObject({ code: 0, valid: true });
-    // A busy machine may reach the time limit before the last operation.
-    expect(run.notes.filter((note) => !note.endsWith('operations were sent'))).toEqual([]);
+    expect(run).toMatchObject({ code: 0, valid: true, notes: [] });
     const [kills] = run.faultKinds;
     expect(kills).toMatchObject({ kind: 'kill', unrecovered: 0 });
     expect(kills?.bitten).toBe(kills?.begun);

@@ -92,6 +92,8 @@ const RUN = {
   races: 'How often concurrent compare-and-sets expected the same current value.',
   recorder:
     'The event loop delay of hermes itself, which is shown if the machine was busy enough to inflate the latencies.',
+  shortfall:
+    'The number of operations in --ops, or the rate in --rate, that the run did not reach.',
   skipped: 'The faults or workloads that could not be used, with the reasons.',
   stall: 'The longest time for which updates were waiting and none succeeded.',
   tested: 'The system that was tested, how it ran, and for how long.',

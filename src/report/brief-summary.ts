@@ -11,6 +11,7 @@ const REQUIRED: readonly Label[] = [
   'caveat',
   'not proved',
   'interrupted',
+  'shortfall',
   'not removed',
   'tested',
   'faults',

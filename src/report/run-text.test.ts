@@ -197,9 +197,12 @@ test('a pass takes eight lines, and keeps its weakness', () => {
 });
 
 test('a long weakness displaces only the optional lines of a pass', () => {
-  const all: Line[] = [['weak', 'word '.repeat(200)], ...runLines(RESULTS)];
+  const all: Line[] = [
+    ['weak', 'word '.repeat(200)],
+    ...runLines({ ...RESULTS, shortfalls: ['only 1 of the 2 operations were sent'] }),
+  ];
   const labels = selectPassLines(all).map(([label]) => label);
-  expect(labels).toEqual(['weak', 'tested', 'faults', 'report']);
+  expect(labels).toEqual(['weak', 'tested', 'shortfall', 'faults', 'report']);
 });
 
 test('the notes do not repeat a warning', () => {

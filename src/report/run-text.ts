@@ -80,6 +80,7 @@ export function runLines(
       ...(verbose ? latencyTable(results) : []),
     ]),
     ...labelRows('errors', listErrors(results)),
+    ...labelRows('shortfall', results.shortfalls ?? []),
     ['interrupted', results.interrupted ? 'only the history up to then was checked' : undefined],
     ['detected', isScheduled ? undefined : describeOnlineViolation(results)],
     ...labelRows(
@@ -275,11 +276,8 @@ export function describeUntested({
   return [untested.join(', '), advice].filter(Boolean).join('; ') || undefined;
 }
 
-/** The number of terminal lines that `not tested` may take without `--verbose`. */
-const MAX_UNTESTED_LINES = 2;
-
-/** Names as much of what was not tested as fits, without the reasons. */
-function summarizeUntested({ untested = [], isTest }: Results): string | undefined {
+/** Names as much of what was not tested as fits into two lines, or into one if a weakness needs the space. */
+function summarizeUntested({ untested = [], isTest, weak }: Results): string | undefined {
   const names = untested
     .filter((each) => !isTest || !DATABASE_FAULTS.includes(each))
     .map((each) => each.replace(/ \(.*/s, ''));
@@ -287,7 +285,8 @@ function summarizeUntested({ untested = [], isTest }: Results): string | undefin
     const listed = names.slice(0, names.length - omitted).join(', ');
     return `${listed}${omitted === 0 ? '' : ` and ${count(omitted)} more`} (see --verbose)`;
   });
-  return texts.find((text) => labelled(['', text]).length <= MAX_UNTESTED_LINES) ?? texts.at(-1);
+  const maxLines = weak === true ? 1 : 2;
+  return texts.find((text) => labelled(['', text]).length <= maxLines) ?? texts.at(-1);
 }
 
 export function describeLongestFaults({ longestFaultMs = {} }: Results): string | undefined {

@@ -104,7 +104,8 @@ export async function concludeRun(
   const results = makeResults({
     plan: narrowPlan(plan, failover),
     verdict,
-    runRecord: { ...runRecord, notes: [...shortfalls, ...runRecord.notes] },
+    runRecord,
+    shortfalls,
     events: history.events,
     workload: context.workload,
     loopDelay,

@@ -57,7 +57,7 @@ export async function addRunFindings(
   if (verdict === result.verdict) return result;
   const outcome = verdict.valid === 'unknown' ? 'unknown' : verdict.valid ? 'weak' : 'invalid';
   const note = isHistoryNamed
-    ? `the run itself was ${outcome}, for a reason outside the history; pass its directory to include that`
+    ? `the run was ${outcome} for a reason outside its history; check its directory to see the reason`
     : `this verdict includes the findings in results.json; name history.jsonl to check only the history`;
   const notes = [...result.notes, note];
   if (isHistoryNamed) return { ...result, notes };

@@ -205,6 +205,7 @@ function runFacts(results: Results): Line[] {
       'clients',
       `${outcomeTexts(outcomes).join(', ')} in ${duration(durationMs)}${interruptionNote}`,
     ],
+    ...labelRows('shortfall', results.shortfalls ?? []),
     ['updates', describeUpdates(results)],
     ...labelRows(
       'steps',

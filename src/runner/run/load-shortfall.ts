@@ -7,7 +7,7 @@ import type { RunRecord } from './run-record.ts';
 /** The rate varies by chance, so only a mean below this share of the requested one is reported. */
 const MIN_RATE_SHARE = 0.8;
 
-/** Returns a note for each shortfall. A run that was stopped on purpose has none. */
+/** A run that was stopped on purpose has no shortfall. */
 export function listShortfalls(
   { ops = 0, rate }: Pick<PlanRequest, 'ops' | 'rate'>,
   { tally, interrupted, violation }: Pick<RunRecord, 'tally' | 'interrupted' | 'violation'>,
@@ -18,9 +18,12 @@ export function listShortfalls(
   // The final reads follow the operations of the workload.
   const last = events.filter(({ type }) => type === 'invoke')[invoked - 1];
   const perSecond = (invoked * 1e9) / (last?.time ?? 0);
-  const notes: string[] = [];
-  if (invoked < ops) notes.push(`only ${count(invoked)} of the ${count(ops)} operations were sent`);
+  const shortfalls: string[] = [];
+  if (invoked < ops)
+    shortfalls.push(`only ${count(invoked)} of the ${count(ops)} operations were sent`);
   if (perSecond < MIN_RATE_SHARE * Number(rate))
-    notes.push(`the rate was ${perSecond.toFixed(1)} operations per second instead of ${rate}`);
-  return notes;
+    shortfalls.push(
+      `the rate was ${perSecond.toFixed(1)} operations per second instead of ${rate}`,
+    );
+  return shortfalls;
 }

@@ -169,6 +169,8 @@ export interface Results
   /** The checks and keys that the online check deferred to the final check, with the reasons. */
   readonly judgedLate: readonly string[];
   readonly notes: readonly string[];
+  /** The requested count and rate of operations, if the run did not reach them. */
+  readonly shortfalls?: readonly string[];
   /** The exits that did not count as crashes, if there were any. */
   readonly excusedExits?: readonly ExitGroup[];
   /** The hosts that became unreachable during the run, with their nodes. */
@@ -214,13 +216,14 @@ export interface ResultParts {
   readonly left: readonly string[];
   readonly logs?: Results['logs'];
   readonly untested?: Results['untested'];
+  readonly shortfalls?: Results['shortfalls'];
   readonly fixedLeader?: boolean | undefined;
   readonly serverCommand?: string | undefined;
   readonly known?: Results['known'];
 }
 
 export function makeResults(parts: ResultParts): Results {
-  const { plan, verdict, runRecord, events, directory } = parts;
+  const { plan, verdict, runRecord, events, directory, shortfalls = [] } = parts;
   const excusedExits = groupExits(runRecord.excusedExits);
   const lostHosts = listLostHosts(runRecord.excusedExits ?? []);
   const lostNodes = lostHosts.flatMap(({ nodes }) => nodes);
@@ -287,6 +290,7 @@ export function makeResults(parts: ResultParts): Results {
     seen: describeViolation(runRecord),
     judgedLate: runRecord.judgedLate,
     notes: runRecord.notes,
+    ...(shortfalls.length > 0 && { shortfalls }),
     ...(excusedExits.length > 0 && { excusedExits }),
     ...(lostHosts.length > 0 && { lostHosts }),
     ...given({ logs: parts.logs, untested: parts.untested, reactions: runRecord.reactions }),

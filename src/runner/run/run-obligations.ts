@@ -170,7 +170,7 @@ function checkHandovers(
   return describeShortfall(
     handovers === 0
       ? 'no majority served an update and a read while the other nodes were cut off'
-      : `a new majority served clients only ${plural(handovers, 'time')} after the partition had moved`,
+      : `only ${plural(handovers, 'failover')} succeeded`,
     'set --failover to the time that the system needs, and allow for it in --time-limit and --ops',
   );
 }
