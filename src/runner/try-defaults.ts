@@ -69,7 +69,7 @@ async function writeAndRestart(
   const hasWritten = await retry(system, plan, () => createScript(plan, ++key, lists).slice(0, -1));
   if (!hasWritten) return 'no key could be written';
   for (const defaults of [1, 0]) {
-    const { error } = await crash(system, { ...restart, params: { defaults } });
+    const { error } = await crash(system, { ...restart, kind: 'kill', params: { defaults } });
     if (error !== undefined) return error;
     if (!(await retry(system, plan, () => createScript(plan, key, lists).slice(-1))))
       return 'a key could not be read again';

@@ -93,7 +93,7 @@ export function buildEpisodes(random: Random, plan: EpisodePlan, options: Episod
       const moved = episodes.map((episode) =>
         episode.map((action) => ({ ...action, fault: aimed?.shift() ?? action.fault })),
       );
-      return addInserted(moved, shapes, own, i === 0 && options.restarts, options);
+      return addInserted(moved, shapes, own, i === 0, options);
     },
   );
   if (recoveries) {
@@ -133,7 +133,10 @@ function drawEpisodes(
   const trigger = variation.followsOperations &&
     triggers.length > 0 &&
     random.chance(1, 2) && { after: random.pick(triggers), waitNs: WAIT_FAILOVERS * failoverNs };
-  const opening = listOpening(random, shapes, plan.required, options);
+  const scripted = plan.isLimited ? [] : [...new Set(scripts)].map(drawScript);
+  const opening = listOpening(random, shapes, plan.required, options).filter(
+    (shape) => !isCovered(shape, scripted.flat(), plan),
+  );
   const required = opening.filter(
     ({ kind }, i) =>
       plan.required.includes(kind) &&
@@ -165,12 +168,28 @@ function drawEpisodes(
     return drawScript(scripts[((turn - 1) / 2) % scripts.length] as Script);
   };
   if (plan.isLimited) return fill(plan, options, alternate, isIncomplete);
-  const scripted = [...new Set(scripts)].map(drawScript);
   const scriptedNs = scripted.flat().reduce((sum, { fault }) => sum + fault.forNs, 0);
   const rest = { ...plan, lengthNs: plan.lengthNs - scriptedNs };
   const episodes = fill(rest, options, drawEpisode, isIncomplete);
   // Handovers have already had partitions and kills. The scripts then come first, while the knobs make snapshots frequent.
-  return plan.fromNs > 0 ? [...scripted, ...episodes] : [...episodes, ...scripted];
+  // A node with its data in memory needs a state transfer anyway, which a knob may make very slow.
+  const areFirst = plan.fromNs > 0 && options.scripts?.sparesOthers !== true;
+  return areFirst ? [...scripted, ...episodes] : [...episodes, ...scripted];
+}
+
+/** After handovers, a run does not repeat what its scripts and its crash of all nodes have, which keeps it short. */
+function isCovered({ kind }: Shape, scripted: readonly Action[], plan: EpisodePlan): boolean {
+  if (plan.isLimited || plan.fromNs === 0) return false;
+  if (kind === 'power') return hasAddedPowerLoss(plan);
+  const same = scripted.filter(({ fault }) => fault.kind === kind);
+  return kind === 'restart'
+    ? same.length > 0
+    : kind === 'kill' && same.some((each) => each.seeksLeader);
+}
+
+/** A power loss that the user has named gets its own faults, and its own shapes. */
+function hasAddedPowerLoss({ choices }: EpisodePlan): boolean {
+  return choices.some(({ kind, asked }) => kind === 'power' && !asked);
 }
 
 function drawScript({ name, draw }: Script): Action[] {
@@ -216,21 +235,28 @@ function toActions(faults: readonly Fault[]): Action[] {
 function addInserted(
   episodes: Action[][],
   shapes: readonly Shape[],
-  { inserted, isLimited }: EpisodePlan,
-  restarts: boolean,
-  { nodes }: EpisodeOptions,
+  plan: EpisodePlan,
+  isFirst: boolean,
+  { nodes, restarts }: EpisodeOptions,
 ): Action[][] {
+  const { inserted, isLimited } = plan;
   const afterRequired = 1 + episodes.findLastIndex((each) => each.some((one) => one.isRequired));
   const all = episodes.toSpliced(afterRequired, 0, ...inserted.map(toActions));
-  if (!restarts || !shapes.some(({ kind }) => kind === 'kill')) return all;
+  const crashes = restarts || isCovered({ kind: 'power', shape: 'all' }, [], plan);
+  if (!isFirst || !crashes || !shapes.some((shape) => shape.kind === 'kill')) return all;
   // Waits leave time for only half of the episodes that fill a limit.
   const third = Math.floor(episodes.length / (isLimited ? 6 : 3));
-  const crash = { ...nodeSelection(nodes, { defaults: 1 }), kind: 'kill', shape: 'all' } as const;
+  const kind = hasAddedPowerLoss(plan) ? 'power' : 'kill';
+  const crash = {
+    ...nodeSelection(nodes, restarts ? { defaults: 1 } : {}),
+    kind,
+    shape: 'all',
+  } as const;
   const fault = { ...crash, id: 0, atNs: 0, forNs: RESTART_NS };
   const unscripted = all.findIndex(([first]) => first?.offsetNs === undefined);
   all[Math.max(unscripted, third - 1, isLimited ? afterRequired - 1 : 0)]?.push({
     fault,
-    name: RESTART,
+    name: restarts ? RESTART : kind,
   });
   return all;
 }

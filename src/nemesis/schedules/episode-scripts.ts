@@ -92,7 +92,7 @@ export function listScripts(
   // A run that fills a time limit has the time for further attempts.
   const crashSteps = isLimited ? [NEW_FILE, undefined, NEW_FILE] : [NEW_FILE];
   const catchUps = cycle(CATCH_UP, isReplicated ? random.shuffle(listVariants(draw)) : [], (each) =>
-    drawCatchUp(draw, each),
+    drawCatchUp(draw, each, isLimited),
   );
   return [
     ...cycle('crash under large values', mayCrash ? [crashSteps] : [], (steps) =>
@@ -132,14 +132,22 @@ function listVariants(draw: Draw): Variant[] {
   ];
 }
 
-function drawCatchUp(draw: Draw, { event, meanwhile }: Variant): ScriptedFault[] {
+function drawCatchUp(
+  draw: Draw,
+  { event, meanwhile }: Variant,
+  isLimited: boolean,
+): ScriptedFault[] {
   const { random, select, nodes, fixedLeader, failoverNs } = draw;
   const followers = random.shuffle(nodes.slice(fixedLeader ? 1 : 0));
   const [node, second] = followers as [NodeName, NodeName];
   const stops = select('kill', 'restart');
   const lags = select('kill', 'restart', 'partition');
-  // Only a restart shows the disk steps of a recovery.
-  const lag = drawOn(draw, node, event === 'step' ? stops : lags, LAG);
+  // Only a restart shows the disk steps of a recovery. The one catch-up of a short run also provides its graceful restart.
+  const causes =
+    !isLimited && stops.includes('restart') ? select('restart') : event === 'step' ? stops : lags;
+  const lag = drawOn(draw, node, causes, LAG);
+  // A node with its data in memory starts its copy again after each event.
+  const maxEvents = draw.scripts?.sparesOthers && !isLimited ? 2 : Infinity;
   const enclosed: Fault[] = [];
   let endNs = lag.forNs;
   const enclose = (fault: Fault, gap: number): void => {
@@ -156,12 +164,17 @@ function drawCatchUp(draw: Draw, { event, meanwhile }: Variant): ScriptedFault[]
     forNs: endNs,
     waitNs: 0,
   };
-  const events = drawEvents(draw, event, node, second).map(({ fault, seeksLeader }, i) => {
-    const atNs = endNs + fault.atNs;
-    endNs = atNs + fault.forNs;
-    const repeat = i > 0 && ({ whileLagging: true } as const);
-    return { fault: { waitNs: 0, ...fault, ...repeat, atNs }, ...(seeksLeader && { seeksLeader }) };
-  });
+  const events = drawEvents(draw, event, node, second)
+    .slice(0, maxEvents)
+    .map(({ fault, seeksLeader }, i) => {
+      const atNs = endNs + fault.atNs;
+      endNs = atNs + fault.forNs;
+      const repeat = i > 0 && ({ whileLagging: true } as const);
+      return {
+        fault: { waitNs: 0, ...fault, ...repeat, atNs },
+        ...(seeksLeader && { seeksLeader }),
+      };
+    });
   return [...[first, ...enclosed].map((fault) => ({ fault })), ...events];
 }
 

@@ -17,6 +17,8 @@ export interface EpisodeSchedule {
   readonly hasDeadline: boolean;
   /** The number of sequences, whose faults overlap. */
   readonly sequences: number;
+  /** Whether some episodes are scripted. They mostly wait for the system, and so take much longer than planned. */
+  readonly hasScripts?: boolean;
 }
 
 export interface EpisodeLoadOptions extends EpisodeSchedule {
@@ -49,6 +51,7 @@ export class EpisodeLoad implements Pacer {
   #hotSlots: readonly number[] = [];
   #hasBegun = false;
   #isFinishing = false;
+  #beganNs = 0;
   #leftNs = 0;
   /** The clients are busy while more than this many operations remain. */
   #busyUntil = Infinity;
@@ -122,6 +125,7 @@ export class EpisodeLoad implements Pacer {
 
   #begin(): void {
     this.#hasBegun = true;
+    this.#beganNs = this.#pool.nowNs();
     this.#options.handovers?.stop?.();
     for (const worker of this.#pool.workers) worker.due = 0;
     this.#tick();
@@ -131,7 +135,7 @@ export class EpisodeLoad implements Pacer {
   #raise({ forNs }: Fault, part: number): void {
     const { handovers, sequences, opsPerSecond, keys, random } = this.#options;
     if (opsPerSecond !== undefined) return;
-    const share = (part * (1 - STEADY_SHARE) * forNs) / (sequences * this.#leftNs);
+    const share = (part * (1 - STEADY_SHARE) * forNs) / (sequences * this.#estimateLeftNs());
     if (handovers === undefined && !this.#isRaised) {
       const length = random.between(1, MAX_HOT_KEYS);
       this.#hotSlots = Array.from({ length }, () => keys.pickSlot(random));
@@ -140,9 +144,16 @@ export class EpisodeLoad implements Pacer {
     this.#dispatch();
   }
 
+  /** The longer scripts have taken, the longer they may still take, so a slow system never uses up the operations. */
+  #estimateLeftNs(): number {
+    const { hasScripts, hasDeadline } = this.#options;
+    const spentNs = hasScripts && !hasDeadline ? this.#pool.nowNs() - this.#beganNs : 0;
+    return Math.max(1, this.#leftNs, spentNs);
+  }
+
   #tick(): void {
     const pool = this.#pool;
-    const affordable = (STEADY_SHARE * pool.countRemaining()) / Math.max(1, this.#leftNs);
+    const affordable = (STEADY_SHARE * pool.countRemaining()) / this.#estimateLeftNs();
     const { opsPerSecond = Math.min(MAX_OPS_PER_SECOND, affordable * 1e9) } = this.#options;
     const earned = (opsPerSecond / 1e9) * TICK_NS;
     this.#tickets = Math.min(this.#tickets, 1) + earned;

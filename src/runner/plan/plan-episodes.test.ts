@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { findEpisodesNs, restoresDefaults } from '../../nemesis/fault.ts';
+import { findEpisodesNs } from '../../nemesis/fault.ts';
 import { ETCD, IN_MEMORY, listActions, planOne as plan, planSeeds } from './make-plan.case.ts';
 import type { PlanContext } from './plan-context.ts';
 import { removeKnobs } from './plan-knobs.ts';
@@ -27,7 +27,7 @@ test.each([IN_MEMORY, { dynamicQuorum: true }, { fixedLeader: true }])(
       const drawn = episodes.filter(([first]) => !first?.episode?.isScripted);
       expect(drawn.length).toBeGreaterThan(2);
       expect(
-        drawn.flatMap((faults) => faults.slice(1)).filter((fault) => !restoresDefaults(fault)),
+        drawn.flatMap((faults) => faults.slice(1)).filter(({ shape }) => shape !== 'all'),
       ).toEqual([]);
       expect(episodes.filter(([first]) => first?.settleNs === undefined)).toEqual([]);
     }

@@ -46,7 +46,7 @@ test('the knobs change no other draw of a seed', async () => {
   const listDraws = ({ faults, ops, clients, workload }: Plan) => [
     { ops, clients, workload },
     ...faults
-      .filter((fault) => !restoresDefaults(fault))
+      .filter((fault) => !restoresDefaults(fault) && fault.kind !== 'power')
       .toSorted((a, b) => (a.sequence ?? 0) - (b.sequence ?? 0))
       .map(({ kind, shape, nodes, links, params }) => ({ kind, shape, nodes, links, params })),
   ];

@@ -186,6 +186,7 @@ function describeEpisodes(plan: Plan): NonNullable<ClientPoolOptions['episodes']
     ops: typeof plan.clients.pacing === 'object' ? 0 : countEpisodeOps(plan),
     endNs: scheduleEndNs(plan.faults),
     sequences: new Set(faults.map(({ sequence }) => sequence)).size,
+    hasScripts: faults.some(({ episode }) => episode?.isScripted),
     hasDeadline: faults.some(({ deadlineNs }) => deadlineNs !== undefined),
   };
 }
