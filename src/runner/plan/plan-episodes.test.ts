@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { findEpisodesNs } from '../../nemesis/fault.ts';
+import { findEpisodesNs, restoresDefaults } from '../../nemesis/fault.ts';
 import { ETCD, IN_MEMORY, listActions, planOne as plan, planSeeds } from './make-plan.case.ts';
 import type { PlanContext } from './plan-context.ts';
 import { removeKnobs } from './plan-knobs.ts';
