@@ -30,6 +30,8 @@ const SECRET_NAME = new RegExp(`${SECRET_WORD}|${SECRET_ENDING}$`);
 const SECRET_FLAG = new RegExp(`^-[\\w.-]*${SECRET_ENDING}$`, 'i');
 const SECRET_SETTING = new RegExp(`(${SECRET_ENDING}=)([^\\s&;'"]+)`, 'gi');
 const SECRET_ARGUMENT = new RegExp(`^([\\w.-]*${SECRET_ENDING}[= ])(.+)$`, 'is');
+/** A flag and its value within one argument, such as the script of `sh -c`. */
+const FLAG_IN_SCRIPT = /(?<=\s(-[\w.-]{1,64}) )(?:'[^']*'|"[^"]*"|[^\s'"-]\S*)/g;
 const URL_PASSWORD = /(:\/\/[^\s:/]*:)(?!\d+[,/"'])([^\s"]+?)(?=@[^\s@]*?(?:[\s,/]|$))/g;
 /** A URL may have a token in the place of the user, except under the schemes that always name an account there. */
 const URL_USER =
@@ -165,8 +167,28 @@ export function redactArguments(args: readonly string[]): string[] {
   return args.map((arg, i) =>
     SECRET_FLAG.test(args[i - 1] ?? '') && !arg.startsWith('--')
       ? maskSecret(arg, '', arg)
-      : arg.replace(SECRET_ARGUMENT, maskSecret).replaceAll(URL_PASSWORD, maskSecret),
+      : arg
+          .replace(SECRET_ARGUMENT, maskSecret)
+          .replaceAll(SECRET_SETTING, (match, prefix: string, value: string) =>
+            PLACEHOLDER.test(value) ? match : maskSecret(match, prefix, value),
+          )
+          .replaceAll(URL_PASSWORD, maskSecret),
   );
+}
+
+/** Masks a command line that is only shown. No replay needs it, so the values that may be credentials are masked too. */
+export function redactCommandLine(argv: readonly string[]): string[] {
+  const mask = (value: string, flag = ''): string =>
+    SECRET_FLAG.test(flag) || (/^-[\w.-]+$/.test(flag) && isSecretSetting(flag, value))
+      ? MASK
+      : value;
+  return redactArguments(argv).map((arg, i) => {
+    const masked = mask(arg, arg.startsWith('-') ? '' : argv[i - 1]).replaceAll(
+      FLAG_IN_SCRIPT,
+      mask,
+    );
+    return redactReport(redactCommand(replaceAssignedSecrets(masked, () => MASK)));
+  });
 }
 
 /** Masks the secrets in flags of hermes that are written as `--name=value`. */

@@ -10,3 +10,18 @@ test("the server's command line is quoted, and its secrets are masked", () => {
     "db --save '' --requirepass '***' '--peer=db://app:***@n2'",
   );
 });
+
+test.for([
+  [['--auth-token', 'k9Xq27'], "--auth-token '***'"],
+  [['--token=k9Xq28'], "'--token=***'"],
+  [['-c', 'exec db --requirepass secret --port 1'], "-c 'exec db --requirepass *** --port 1'"],
+  [['conninfo=host=a password=k9Xq29 user=b'], "'conninfo=host=a password=*** user=b'"],
+  [['http://a/?password=k9Xq30&b=c'], "'http://a/?password=***&b=c'"],
+  [['app:k9Xq31@tcp(db)/shop'], "'app:***@tcp(db)/shop'"],
+  [['{"password":"k9Xq32"}'], `'{"password":"***"}'`],
+  [['-Da=1 -DusePassword=false'], "'-Da=1 -DusePassword=false'"],
+  [['--auth', 'trust', '--cluster-token', 'k9Xq33'], '--auth trust --cluster-token k9Xq33'],
+] as const)('masks the credentials in the arguments %j', ([args, expected]) => {
+  const target = { program: () => ({ command: 'db', args }) } as unknown as Target;
+  expect(formatServerCommand(target, [{ name: 'n1' } as NodeInfo])).toBe(`db ${expected}`);
+});

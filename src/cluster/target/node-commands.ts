@@ -1,6 +1,6 @@
 /** Builds the commands for a node's first start and for its restarts. */
 import type { NodeName } from '../../base/operation.ts';
-import { redactArguments, redactCommand, redactReport } from '../../base/secrets.ts';
+import { redactCommandLine } from '../../base/secrets.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { NodeInfo } from './node-info.ts';
@@ -45,8 +45,9 @@ export function formatServerCommand(
   const program = infos[0] && target.program?.(infos[0], { bootstrap: true, founders });
   if (program === undefined) return undefined;
   // A secret would no longer be recognized once it has been quoted.
-  const argv = redactArguments([program.command, ...program.args]);
-  return argv.map((arg) => shellQuote(redactReport(redactCommand(arg)))).join(' ');
+  return redactCommandLine([program.command, ...program.args])
+    .map(shellQuote)
+    .join(' ');
 }
 
 /**
