@@ -63,9 +63,13 @@ export default class FuzzCommand extends HermesCommand {
     const { reportVerdict } = await import('../src/cli/report-verdict.ts');
     const { runVariants } = await import('../src/cli/fuzz/run-variants.ts');
     const { readKnown } = await import('../src/cli/read-known.ts');
-    const { document, page } = await reportVerdict(this, { ...flags, ...args }, async () =>
-      runVariants({ ...readOptions(), knownSignatures: [...(await readKnown(flags.known))] }),
-    );
+    const { document, page } = await reportVerdict(this, { ...flags, ...args }, async () => {
+      const options = readOptions();
+      const knownSignatures = [...(await readKnown(flags.known))];
+      // A run that ended at a known failure would pass without the rest of its test.
+      const stopOnViolation = options.stopOnViolation === true && knownSignatures.length === 0;
+      return runVariants({ ...options, knownSignatures, stopOnViolation });
+    });
     if (flags.open && page !== undefined) await this.browse(page);
     else if (flags.open) this.note('warning: --open has no effect, because no report was written');
     return document;

@@ -64,6 +64,8 @@ test('fuzz accepts the file of --known, and fails only on other signatures', asy
     expect(readFileSync(junit, 'utf8')).toMatch(/failures="0" errors="0"[^]*<skipped/);
   }
   expect(readFileSync(junit, 'utf8')).toContain('name="seed 6"');
+  const whole = await fuzz('--seed', seed, '--stop-on-violation', '--json');
+  expect(JSON.parse(whole.stdout).seen).toMatchObject({ stopped: false });
 });
 
 test('finds a bug, keeps three runs of it, and prints commands that repeat it', async () => {

@@ -1,7 +1,8 @@
 /** Decides which failures `--known` accepts, for `hermes fuzz` and `hermes hunt` alike. */
+import { splitAnomalyName } from './elle/models.ts';
 import { toAnomaly } from './serial/check-serial.ts';
 import { NOT_ATOMIC } from './serial/serial-events.ts';
-import { getSignature, getSignatureAmong, isCrash, matchesSignature } from './signature.ts';
+import { getSignature, getSignatureAmong, matchesSignature } from './signature.ts';
 import type { Anomaly, Invalid, Verdict } from './verdict.ts';
 
 /** Returns the anomalies by signature, without the differences from serial runs. */
@@ -9,11 +10,10 @@ export function groupAnomalies(
   { anomalies, consistency }: Invalid,
   known: readonly string[],
 ): Map<string, Anomaly[]> {
-  // One bug in a transactional system causes cycles of many types, so only the first one names it.
-  const named =
-    consistency === undefined
-      ? anomalies.filter(({ type }) => type !== NOT_ATOMIC)
-      : anomalies.filter((each, i) => i === 0 || isCrash(each));
+  // One bug in a transactional system causes cycles of many types, so only the most severe one names it.
+  const types = Object.keys(consistency?.found ?? {}).map((type) => splitAnomalyName(type)[0]);
+  const others = anomalies.filter(({ type }) => types.includes(splitAnomalyName(type)[0])).slice(1);
+  const named = anomalies.filter((each) => each.type !== NOT_ATOMIC && !others.includes(each));
   return Map.groupBy(named, (each) => getSignatureAmong(known, each));
 }
 
@@ -21,17 +21,20 @@ export function isKnown(signature: string, known: readonly string[]): boolean {
   return known.some((each) => matchesSignature(each, signature));
 }
 
-/** Returns the signatures of a failed run if all of them are known. That of an unknown verdict is its reason. */
+/**
+ * Returns the signatures of a failed run if all of them are known. An unknown verdict qualifies only if it reports
+ * differences from serial runs, because any other means that the run may have tested nothing.
+ */
 export function findKnownFailures(
   verdict: Verdict,
   known: readonly string[] = [],
 ): string[] | undefined {
   if (verdict.valid === true || known.length === 0) return undefined;
+  if (verdict.valid === 'unknown' && verdict.reason !== NOT_ATOMIC) return undefined;
   const differences = verdict.comparison?.differences ?? [];
   const signatures = new Set(differences.map((each) => getSignature(toAnomaly(each))));
   if (verdict.valid === false)
     for (const signature of groupAnomalies(verdict, known).keys()) signatures.add(signature);
-  else if (verdict.reason !== NOT_ATOMIC) signatures.add(verdict.reason);
   const all = [...signatures];
   return all.length > 0 && all.every((each) => isKnown(each, known)) ? all : undefined;
 }

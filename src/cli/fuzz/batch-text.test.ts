@@ -20,3 +20,11 @@ test('only a batch that has not passed suggests --allow-missing-faults', () => {
   ]);
   expect(formatBatchVerdict({ ...batch, valid: 'unknown' }).join()).toContain('--allow-missing');
 });
+
+test('a known failure does not hide why its batch is unknown or weak', () => {
+  const results = [PASS, { ...PASS, valid: false, known: ['crash'] }];
+  for (const valid of [true, 'unknown'] as const)
+    expect(formatBatchVerdict({ valid, toothless: ['kill'], results }).join()).toContain(
+      'kill never took effect',
+    );
+});

@@ -2,6 +2,7 @@
 import { count, duration, plural } from '../../base/format.ts';
 import { printable } from '../../base/printable.ts';
 import { formatTimeLeft, msLeft } from '../../base/time-left.ts';
+import { acceptKnown } from '../../checkers/known-failures.ts';
 import { labelled, labelRows } from '../../report/text.ts';
 import { verdictSign } from '../../report/verdict-sign.ts';
 import type { RunOutcome } from '../../runner/run/results.ts';
@@ -55,7 +56,7 @@ export function summarizeBatch(batch: SimulatedBatch): string[] {
     `${verdictSign(valid).sign} ${count(validSeeds)} of ${plural(totals.seeds, 'seed')} valid${weak}${interrupted ? ' (interrupted)' : ''}, ${plural(totals.operations, 'operation')}, ${plural(totals.messages, 'message')}, ${duration(totals.simulatedNs / 1e6)} simulated in ${duration(totals.wallMs)} on ${plural(totals.workers, 'core')}`,
     `  faults       ${faults.join(', ') || 'none'}`,
     ...seeds
-      .filter((seed) => seed.valid === 'unknown' && seed.known === undefined)
+      .filter((seed) => seed.valid === 'unknown')
       .slice(0, MAX_UNKNOWN)
       .map(({ reason, again }) => `  unknown      ${reason}: ${again}`),
     ...(gaps !== '' && valid !== false
@@ -80,7 +81,7 @@ export function formatBatchVerdict(
   const gaps = describeGaps(batch);
   const runs = plural(results.length, 'run');
   const passes = results.filter((run) => run.valid === true);
-  const hasGaps = gaps !== '' && passes.length === results.length;
+  const hasGaps = gaps !== '' && results.every((run) => acceptKnown(run).valid === true);
   if (hasGaps && valid !== true) return [`? unknown   in ${runs} ${gaps}`];
   const weakRuns = passes.filter(({ weakReason }) => weakReason !== undefined).length;
   const weak = hasGaps ? ' (weak)' : weakRuns > 0 ? ` (${count(weakRuns)} weak)` : '';

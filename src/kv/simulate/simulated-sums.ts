@@ -50,8 +50,8 @@ export class SimulatedSums {
 
   /** Adds a seed. Seeds must be added in order. */
   take(seed: SimulatedSeed): void {
-    const { figures, bitten } = seed;
-    const unknownCount = acceptKnown(seed).valid === 'unknown' ? 1 : 0;
+    const { figures, valid, bitten } = seed;
+    const unknownCount = valid === 'unknown' ? 1 : 0;
     this.#keep(seed, this.#totals.seeds, this.#totals.unknown + unknownCount);
     this.#add({ ...figures, seeds: 1, unknown: unknownCount }, bitten);
   }
@@ -61,21 +61,20 @@ export class SimulatedSums {
     const [first] = seeds;
     let { unknown: unknownCount } = this.#totals;
     for (const seed of seeds) {
-      if (acceptKnown(seed).valid === 'unknown') unknownCount++;
+      if (seed.valid === 'unknown') unknownCount++;
       this.#keep(seed, this.#totals.seeds + seed.seed - (first?.seed ?? 0), unknownCount);
     }
     this.#add(totals, bitten);
   }
 
   /**
-   * Retains a seed's result if it is invalid or known, one of the first seeds, or one of the first with an unknown verdict.
+   * Retains a seed's result if it is invalid, one of the first seeds, or one of the first with an unknown verdict.
    * `index` is the number of earlier seeds, and `unknownCount` is the number of unknown verdicts so far.
    */
   #keep(seed: SimulatedSeed, index: number, unknownCount: number): void {
     if (acceptKnown(seed).valid === false) this.#invalid = true;
     const keepsUnknown = seed.valid === 'unknown' && unknownCount <= KEPT_SEEDS;
-    if (index < KEPT_SEEDS || keepsUnknown || seed.valid === false || seed.known)
-      this.kept.push(seed);
+    if (index < KEPT_SEEDS || keepsUnknown || seed.valid === false) this.kept.push(seed);
   }
 
   #add(more: Readonly<Sums>, tookEffect: SimulatedSeed['bitten']): void {

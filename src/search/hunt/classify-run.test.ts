@@ -90,11 +90,9 @@ test('a caveat excuses an anomaly unless the user expects a guarantee, but never
 });
 
 test('the cycles of a transactional run count as one failure', () => {
-  expect(classify({ ...invalid('G0', 'G1c', 'panic'), consistency: {} })).toEqual([
-    'failed',
-    'new G0',
-    'new panic',
-  ]);
+  expect(
+    classify({ ...invalid('G0', 'G1c', 'panic'), consistency: { found: { G0: 1, G1c: 1 } } }),
+  ).toEqual(['failed', 'new G0', 'new panic']);
 });
 
 test('a form does not depend on numbers, addresses or times', () => {
