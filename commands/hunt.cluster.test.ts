@@ -64,8 +64,18 @@ test('fuzz accepts the file of --known, and fails only on other signatures', asy
     expect(readFileSync(junit, 'utf8')).toMatch(/failures="0" errors="0"[^]*<skipped/);
   }
   expect(readFileSync(junit, 'utf8')).toContain('name="seed 6"');
-  const whole = await fuzz('--seed', seed, '--stop-on-violation', '--json');
-  expect(JSON.parse(whole.stdout).seen).toMatchObject({ stopped: false });
+});
+
+test('a run with --known continues after a violation', async () => {
+  const known = join(dir, 'stale-read.txt');
+  writeFileSync(known, 'nonlinearizable: stale read\n');
+  const { stdout } = await hermes(
+    ...'fuzz --runtime sim --protocol raft --bug read-from-leader --nodes 3 --ops 200'.split(' '),
+    ...'--seed 5 --stop-on-violation --json'.split(' '),
+    `--known=${known}`,
+    `--store=${join(dir, 'fuzz')}`,
+  );
+  expect(JSON.parse(stdout).seen).toMatchObject({ stopped: false });
 });
 
 test('finds a bug, keeps three runs of it, and prints commands that repeat it', async () => {
