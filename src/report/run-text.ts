@@ -19,7 +19,7 @@ import { describeDeferred, describeOnlineViolation } from './online-check-text.t
 import { aligned, labelled, labelRows, type Line, wantsColor, withText } from './text.ts';
 import { verdictLine, verdictText } from './verdict-text.ts';
 import { listServiceFaults } from './service-faults.ts';
-import { nameSystem } from './system-name.ts';
+import { nameSystem } from '../runner/plan/system-name.ts';
 import { isLibrary, isUnmanaged } from '../base/deployment-facts.ts';
 
 export interface SummaryOptions {

@@ -1,7 +1,7 @@
 import { count, duration, plural } from '../../base/format.ts';
 import { formatEstimate } from '../../base/time-left.ts';
 import { formatGroups, listNodes } from '../../nemesis/groups.ts';
-import { nameSystem } from '../../report/system-name.ts';
+import { nameSystem } from '../../runner/plan/system-name.ts';
 import type { Line } from '../../report/text.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { expectDurationMs, hasOpsTarget } from './run-length.ts';

@@ -13,6 +13,7 @@ import {
   runsIn,
 } from '../../history/store.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
+import { nameSystem } from '../../runner/plan/system-name.ts';
 import type { Results } from '../../runner/run/results.ts';
 import { readDocument } from '../../runner/run/read-run.ts';
 
@@ -22,7 +23,7 @@ export interface StoredRunSummary {
   readonly startedAt: string;
   readonly workload: string;
   readonly seed: number | null;
-  /** A description of the run, such as `hermes with read-while-invalid, 3 nodes, netns`. */
+  /** A description of the run, such as `hermes protocol with read-while-invalid, 3 nodes, netns`. */
   readonly what: string;
   /** The kinds of faults that started, or those that were planned if the run has no results. */
   readonly faults: readonly string[];
@@ -202,12 +203,13 @@ function describeDamage(
 
 function describePlan({
   system = '?',
+  protocol = '',
   bugs = [],
   nodes = [],
   runtime = '?',
 }: Partial<Plan>): string {
   const bugSuffix = bugs.length === 0 ? '' : ` with ${bugs.join(', ')}`;
-  return `${system}${bugSuffix}, ${nodes.length} nodes, ${runtime}`;
+  return `${nameSystem({ system, protocol })}${bugSuffix}, ${nodes.length} nodes, ${runtime}`;
 }
 
 async function measureDirectory(

@@ -3,6 +3,7 @@ import { rewriteCommands } from '../../base/invocation.ts';
 import { count, duration, plural } from '../../base/format.ts';
 import { describeCoverage } from '../../checkers/steps/trace-text.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
+import { nameSystem } from '../../runner/plan/system-name.ts';
 import { describePlacement } from '../../cluster/regions/regions.ts';
 import { outcomeTexts } from '../../runner/run/tally.ts';
 import type { Results } from '../../runner/run/results.ts';
@@ -112,13 +113,13 @@ function largeHistoryNote({ valid }: VerdictDocument): string {
   return `the history is large, so this page omits its operations${valid === false ? ', except those that show the anomaly' : ''}`;
 }
 
-/** Formats the system, seed and date, such as `hermes, 3 nodes · seed 7 · Saturday 19 December 2026, 04:57 UTC`. */
+/** Formats the system, seed and date, such as `etcd, 3 nodes · seed 7 · Saturday 19 December 2026, 04:57 UTC`. */
 export function describeRun({ name, plan, history: { header } }: ReportInput): string {
   const { nodes = header['nodes'], seed = header['seed'], bugs = [header['bug']] } = plan ?? {};
   const injectedBugs = bugs.filter((bug) => typeof bug === 'string').join(', ');
   const size = plan ? describeSize(plan) : Array.isArray(nodes) && plural(nodes.length, 'node');
   const nodeCountText = size === false ? '' : `, ${size}`;
-  const system = plan?.system ?? (nodeCountText === '' ? undefined : 'hermes');
+  const system = plan ? nameSystem(plan) : nodeCountText === '' ? undefined : 'hermes';
   const parts = [
     system && `${system}${injectedBugs === '' ? '' : ` with ${injectedBugs}`}${nodeCountText}`,
     typeof seed === 'number' && `seed ${seed}`,
@@ -240,7 +241,7 @@ function planFacts(plan: Plan): Line[] {
   return [
     [
       'system',
-      `${[system, ''].includes(protocol) ? system : `${system}, ${protocol}`}${injectedBugs}, ${plan.regions ? describePlacement(nodes.length, plan.regions) : describeSize(plan)}, ${runtime}`,
+      `${[system, ''].includes(protocol) ? nameSystem(plan) : `${system}, ${protocol}`}${injectedBugs}, ${plan.regions ? describePlacement(nodes.length, plan.regions) : describeSize(plan)}, ${runtime}`,
     ],
     [
       'workload',

@@ -110,3 +110,8 @@ test('keeps an image that has the name of a password, and masks an opaque value'
   expect(report).toMatch(/images +valkey:8\n/);
   expect(report).not.toContain('a1B2c3D4');
 });
+
+test('does not name a protocol of the built-in store as if it were the tool', () => {
+  const { plan } = createRun([], 1, { system: 'hermes', protocol: 'hermes' });
+  expect(formatCrash('', { plan })).toMatch(/^# `hermes protocol: /);
+});

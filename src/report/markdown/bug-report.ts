@@ -8,6 +8,7 @@ import type { Anomaly, Verdict } from '../../checkers/verdict.ts';
 import type { RecipeReport } from '../../search/diagnosis/diagnosis-result.ts';
 import { listSettings } from '../../search/diagnosis/recipe-text.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
+import { nameSystem } from '../../runner/plan/system-name.ts';
 import type { LogExcerpt } from '../../runner/run/log-excerpt.ts';
 import type { Results } from '../../runner/run/results.ts';
 import type { History } from '../../history/event.ts';
@@ -102,11 +103,14 @@ function maskStrings<T>(document: T): T {
 
 function formatTitle({ plan, results: { anomalies, why }, recipe }: BugReportInput): string {
   const failure = recipe?.shows[0] ?? (anomalies.length > 0 ? summarizeAnomalies(anomalies) : why);
-  return `${nameSystem(plan)}: ${failure}${recipe === undefined ? '' : ` (${recipe.title})`}`;
+  return `${describeSystem(plan)}: ${failure}${recipe === undefined ? '' : ` (${recipe.title})`}`;
 }
 
-function nameSystem({ system, build, workload }: Plan): string {
-  return workload.isTest ? workload.name : [system, build?.version].filter(Boolean).join(' ');
+function describeSystem(plan: Plan): string {
+  const { build, workload } = plan;
+  return workload.isTest
+    ? workload.name
+    : [nameSystem(plan), build?.version].filter(Boolean).join(' ');
 }
 
 function listVersions(plan: Plan): Line[] {
@@ -117,7 +121,7 @@ function listVersions(plan: Plan): Line[] {
       : [...services.groups.flat(), ...services.spared].join(', ');
   const lacksVersion = plan.target !== undefined && !services && !build?.version;
   return withText([
-    ['system', `${nameSystem(plan)}${lacksVersion ? ` (${VERSION_HINT})` : ''}`],
+    ['system', `${describeSystem(plan)}${lacksVersion ? ` (${VERSION_HINT})` : ''}`],
     ['sha256', build?.sha256],
     ['images', services?.images?.join(', ') || undefined],
     ['cluster', `${members} (${runtime} runtime)`],

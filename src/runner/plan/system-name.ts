@@ -1,4 +1,4 @@
-import type { Plan } from '../runner/plan/plan.ts';
+import type { Plan } from './plan.ts';
 
 /** Names the system under test. The built-in store is named after its protocol, which may be mistaken for the tool. */
 export function nameSystem({ system, protocol }: Pick<Plan, 'system' | 'protocol'>): string {
