@@ -32,6 +32,10 @@ const SECRET_SETTING = new RegExp(`(${SECRET_ENDING}=)([^\\s&;'"]+)`, 'gi');
 const SECRET_ARGUMENT = new RegExp(`^([\\w.-]*${SECRET_ENDING}[= ])(.+)$`, 'is');
 /** A flag and its value within one argument, such as the script of `sh -c`. */
 const FLAG_IN_SCRIPT = /(?<=\s(-[\w.-]{1,64}) )(?:'[^']*'|"[^"]*"|[^\s'"-]\S*)/g;
+/** The value of such a flag is a key, unless it is the path of one. */
+const KEY_FLAG = /^-[\w.-]*key$/i;
+/** In the ACL rules of Redis, this prefix introduces a password. */
+const ACL_PASSWORD = /(?<=^>).+/s;
 const URL_PASSWORD = /(:\/\/[^\s:/]*:)(?!\d+[,/"'])([^\s"]+?)(?=@[^\s@]*?(?:[\s,/]|$))/g;
 /** A URL may have a token in the place of the user, except under the schemes that always name an account there. */
 const URL_USER =
@@ -179,14 +183,16 @@ export function redactArguments(args: readonly string[]): string[] {
 /** Masks a command line that is only shown. No replay needs it, so the values that may be credentials are masked too. */
 export function redactCommandLine(argv: readonly string[]): string[] {
   const mask = (value: string, flag = ''): string =>
-    SECRET_FLAG.test(flag) || (/^-[\w.-]+$/.test(flag) && isSecretSetting(flag, value))
+    SECRET_FLAG.test(flag) ||
+    (KEY_FLAG.test(flag) && !value.includes('/')) ||
+    (/^-[\w.-]+$/.test(flag) && isSecretSetting(flag, value))
       ? MASK
       : value;
   return redactArguments(argv).map((arg, i) => {
-    const masked = mask(arg, arg.startsWith('-') ? '' : argv[i - 1]).replaceAll(
-      FLAG_IN_SCRIPT,
-      mask,
-    );
+    const masked = mask(arg, arg.startsWith('-') ? '' : argv[i - 1])
+      .replaceAll(FLAG_IN_SCRIPT, mask)
+      .replace(/(?<=^(-[\w.-]+)=).+/s, mask)
+      .replace(ACL_PASSWORD, MASK);
     return redactReport(redactCommand(replaceAssignedSecrets(masked, () => MASK)));
   });
 }

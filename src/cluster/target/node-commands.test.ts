@@ -13,6 +13,9 @@ test("the server's command line is quoted, and its secrets are masked", () => {
 
 test.for([
   [['--auth-token', 'k9Xq27'], "--auth-token '***'"],
+  [['--master-key', 'k9Xq34', '--api.key=k9Xq35'], "--master-key '***' '--api.key=***'"],
+  [['--tls-key', '/etc/db/server.key'], '--tls-key /etc/db/server.key'],
+  [['--user', 'app', 'on', '>k9Xq36'], "--user app on '>***'"],
   [['--token=k9Xq28'], "'--token=***'"],
   [['-c', 'exec db --requirepass secret --port 1'], "-c 'exec db --requirepass *** --port 1'"],
   [['conninfo=host=a password=k9Xq29 user=b'], "'conninfo=host=a password=*** user=b'"],
