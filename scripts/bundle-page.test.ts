@@ -34,6 +34,18 @@ test('bundles the page with the licence notice of each library', { timeout: 120_
   expect(text.length).toBeGreaterThan(100_000);
   const notices = text.slice(text.lastIndexOf('<!--')).split('\n## ').slice(1);
   const names = notices.map((notice) => notice.split(' ')[0]);
-  expect(names).toEqual(['base64-js', 'buffer', 'ieee754', 'pathe', 'preact']);
-  for (const notice of notices) expect(notice).toContain('Copyright');
+  expect(names.toSorted()).toEqual([
+    'ansi-regex',
+    'base64-js',
+    'buffer',
+    'get-east-asian-width',
+    'ieee754',
+    'pathe',
+    'preact',
+    'string-width',
+    'strip-ansi',
+  ]);
+  // Packages with the same notice share it, below the last of their headings.
+  const shared = notices.filter((notice) => !notice.includes('Copyright'));
+  expect(shared.map((notice) => notice.split(' ')[0])).toEqual(names.slice(0, 3));
 });

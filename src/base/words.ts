@@ -54,8 +54,8 @@ bank, wrong-total, wrong-accounts, negative-balance
 The checker for transfers between accounts. Every read of all accounts must return the same accounts (otherwise wrong-accounts) and the same total (wrong-total), and no balance may be negative (negative-balance).
 hermes check --checker bank --total-amount 100 history.edn
 
-bounds
-A check of counters that needs no search. Each read must lie between the least and the greatest value that the adds and the earlier reads allow, whichever of the indeterminate adds took effect.
+bounds, counting
+Checks that need no search, whichever of the indeterminate operations took effect. With bounds, each read of a counter must lie between the least and the greatest value that the adds and the earlier reads allow. With counting, no client may acquire a reentrant lock while another has acquired it more often than it can have released it.
 checker      9 ms, bounds 1 key
 
 bridge, majorities-ring, one-way, links

@@ -49,7 +49,7 @@ test('prints the cut at once, and a recipe when it is found and when it is confi
   );
   expect(await plainLines(updates)).toEqual([
     '0 s          crash first occurred after 1 fault (pause:one)',
-    `1 s          recipe 1 for ${RECIPE.symptom}: ${RECIPE.title}; ${RECIPE.again}`,
+    `1 s          recipe 1 repeats the failure (${RECIPE.symptom}): ${RECIPE.title}; ${RECIPE.again}`,
     '3 s          recipe 1 is confirmed: it failed in 7 of 9 new runs',
   ]);
 });

@@ -29,7 +29,8 @@ test.each(PROTOCOL_NAMES)('a plain run of %s passes', { timeout: 300_000 }, asyn
 test('a plain run finds most injectable bugs', { timeout: 1_800_000 }, async () => {
   const runs: (BlindBug & { isFound: boolean })[] = [];
   for (const bug of listBlindBugs().filter(({ group }) => group === 'core'))
-    for (const seed of selectVariants([1, 2]))
+    // The rate of the 23 bugs of log-based protocols varies by about eight points between seeds, so CI also uses two.
+    for (const seed of selectVariants([1, 2], LOG_BASED.has(bug.protocol) ? 2 : 1))
       runs.push({ ...bug, isFound: (await runBlind(bug, seed, SIM)).valid === false });
   const measureRate = (some: typeof runs) => some.filter((run) => run.isFound).length / some.length;
   expect(measureRate(runs)).toBeGreaterThan(0.65);

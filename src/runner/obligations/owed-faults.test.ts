@@ -88,6 +88,7 @@ test('missing faults with the same level and remedy are described together, afte
       name: 'messages',
       level: 'default',
       problem: 'messages never took effect',
+      remedy: 'try a longer --time-limit or another seed',
       detail: { missing: ['messages'] },
     },
   ]);

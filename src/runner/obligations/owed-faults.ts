@@ -28,7 +28,8 @@ export interface FaultEffect {
 /** A run that planned any of these has tested almost nothing unless one of them took effect, even if they were defaults. */
 const ESSENTIAL_KINDS: readonly string[] = ['partition', 'kill', 'pause'];
 
-const TRY_AGAIN = 'try a longer --time-limit, another seed, or --allow-missing-faults';
+const TRY_AGAIN = 'try a longer --time-limit or another seed';
+const TRY_OR_ALLOW = 'try a longer --time-limit, another seed, or --allow-missing-faults';
 const START_SERVER = 'start the server itself as the command of a node';
 
 interface Need extends Pick<Obligation, 'level' | 'remedy'> {
@@ -80,7 +81,8 @@ export function findMissingFaults(
       problem: isSupported
         ? describeMissing(missing, isRequested, error)
         : `no ${name} could be injected`,
-      remedy,
+      // A weak pass needs no permission.
+      remedy: remedy === TRY_AGAIN && level === 'requested' ? TRY_OR_ALLOW : remedy,
       detail: { missing },
     }));
   });

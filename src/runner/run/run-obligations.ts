@@ -171,7 +171,7 @@ function checkHandovers(
     handovers === 0
       ? 'no majority served an update and a read while the other nodes were cut off'
       : `only ${plural(handovers, 'failover')} succeeded`,
-    'set --failover to the time that the system needs, and allow for it in --time-limit and --ops',
+    'set --failover to the time that one takes, and raise --time-limit and --ops',
   );
 }
 
