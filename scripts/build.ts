@@ -31,12 +31,16 @@ async function writeCode(): Promise<void> {
     specVersion: '1.6',
     saveTimestamp: false,
   };
-  let beforeCollect: Options['beforeCollect'] = () => {};
+  let addPage: Options['afterCollect'] = () => {};
   const afterCollect: Options['afterCollect'] = ({ components }) => {
-    beforeCollect = (bom) => components.forEach((component) => bom.components.add(component));
+    addPage = (bom) => {
+      const known = new Set(Array.from(bom.components, ({ purl }) => String(purl)));
+      for (const component of components)
+        if (!known.has(String(component.purl))) bom.components.add(component);
+    };
   };
   const page = await pageText([sbom({ ...options, afterCollect })]);
-  const modules = await writeBundle(root, [sbom({ ...options, beforeCollect })]);
+  const modules = await writeBundle(root, [sbom({ ...options, afterCollect: addPage })]);
   await writeFile(`${root}dist/page.html`, page);
   await writeFile(`${root}dist/libraries.md`, formatLicenses(modules));
 }
