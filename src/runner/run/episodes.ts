@@ -98,7 +98,10 @@ export function addEpisodes(
 
 /** Returns when the nodes were restarted with the default settings, if they were. */
 export function findDefaultsNs(records: readonly FaultRecord[]): number | undefined {
-  return records.find(({ fault, bitten }) => bitten && restoresDefaults(fault))?.startNs;
+  // A power loss restarts the nodes even if it finds no data to discard.
+  return records.find(
+    ({ fault, bitten, counters }) => restoresDefaults(fault) && (bitten || counters['killed']),
+  )?.startNs;
 }
 
 /** Returns the phases that had an obstacle, the kinds that never took effect in an episode, and the faults on the leader that did not occur. */
