@@ -133,7 +133,7 @@ function drawEpisodes(
   const trigger = variation.followsOperations &&
     triggers.length > 0 &&
     random.chance(1, 2) && { after: random.pick(triggers), waitNs: WAIT_FAILOVERS * failoverNs };
-  const scripted = plan.isLimited ? [] : [...new Set(scripts)].map(drawScript);
+  const scripted = plan.isLimited ? [] : scripts.map(drawScript);
   const opening = listOpening(random, shapes, plan.required, options).filter(
     (shape) => !isCovered(shape, scripted.flat(), plan),
   );

@@ -91,19 +91,23 @@ export function listScripts(
   const mayFail = isReplicated && select('partition').length > 0 && errors.length > 0;
   // A run that fills a time limit has the time for further attempts.
   const crashSteps = isLimited ? [NEW_FILE, undefined, NEW_FILE] : [NEW_FILE];
-  const catchUps = cycle(CATCH_UP, isReplicated ? random.shuffle(listVariants(draw)) : [], (each) =>
-    drawCatchUp(draw, each, isLimited),
+  const variants = isReplicated ? random.shuffle(listVariants(draw)) : [];
+  // A round of a hunt may have time for only one catch-up, and other rounds lack the disks for this variant.
+  const first = isLimited ? variants.findIndex(({ event }) => event === 'step') : -1;
+  if (first > 0) variants.unshift(...variants.splice(first, 1));
+  const catchUps = cycle(CATCH_UP, variants, (each) => drawCatchUp(draw, each, isLimited));
+  const crashes = cycle('crash under large values', mayCrash ? [crashSteps] : [], (steps) =>
+    steps.map((step, i) => drawBulkCrash(draw, step, i)),
   );
-  return [
-    ...cycle('crash under large values', mayCrash ? [crashSteps] : [], (steps) =>
-      steps.map((step, i) => drawBulkCrash(draw, step, i)),
-    ),
-    ...catchUps,
-    ...cycle('disk error in maintenance', mayFail ? random.shuffle(maintenance) : [], (name) =>
-      drawFailedMaintenance(draw, name, random.pick(errors)),
-    ),
-    ...catchUps,
-  ];
+  const failures = cycle(
+    'disk error in maintenance',
+    mayFail ? random.shuffle(maintenance) : [],
+    (name) => drawFailedMaintenance(draw, name, random.pick(errors)),
+  );
+  // A lagging follower may be slow to return, which a crash at a disk step would have to wait for.
+  return isLimited
+    ? [...catchUps, ...crashes, ...failures, ...catchUps]
+    : [...crashes, ...catchUps, ...failures];
 }
 
 function listVariants(draw: Draw): Variant[] {

@@ -49,7 +49,8 @@ export function drawNemesis(source: Random, space: FaultSpace, mode: ToleratedFa
   if (source.chance(1, space.simulated ? 8 : 4)) return selectPlain(mode);
   if (space.simulated) return ['fitted'];
   const { scripted = [] } = mode;
-  if (scripted.length > 0 && source.chance(1, 4)) return source.pick(scripted);
+  if (scripted.length > 0 && source.chance(1, 3))
+    return source.pick([scripted[0] as Words, ...scripted]);
   const subset = mode.faults.filter((kind) => kind === 'partition' || source.chance(1, 2));
   const words = [
     ...(subset.length > 0 ? subset : mode.faults),

@@ -112,7 +112,10 @@ export function drawRequest(seed: number, space: SearchSpace): PlanRequest {
   const mix = fixed.mix ?? drawMix(source.split('mix'), workload.mix);
   const hasSteps = namesAny(nemesis, DISK_STEPS);
   const repeatsCrashes = !simulated && (hasSteps || namesAny(nemesis, ['combined']));
-  const settings = configure(drawSettings(source, space, repeatsCrashes), fixed);
+  // A follower needs a snapshot only if its peers take them often.
+  const isExtreme = !simulated && isScripted(nemesis) && source.split('extreme').chance(3, 4);
+  const knobs = isExtreme ? listExtremeKnobs(space) : drawSettings(source, space, repeatsCrashes);
+  const settings = configure(knobs, fixed);
   // No other workload shares the cluster of a store-wide operation, so half of its runs aim their faults at it.
   const mayAim =
     fixed.nemesis === undefined && !hasSteps && !isScripted(nemesis) && !nemesis.includes('none');
@@ -156,6 +159,10 @@ function drawSettings(source: Random, space: SearchSpace, repeatsCrashes: boolea
     .flat()
     .find(({ failoverMs = Infinity }) => failoverMs < space.failoverMs);
   return faster && source.split('failover').chance(3, 4) ? [...drawn, faster] : drawn;
+}
+
+export function listExtremeKnobs({ knobs }: SearchSpace): KnobSetting[] {
+  return Object.values(knobs).flatMap((values) => values.slice(0, 1));
 }
 
 /** The hunt identifies clusters and the ingredients of recipes by the request, so the plan must add no knobs to it. */

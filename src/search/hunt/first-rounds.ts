@@ -11,7 +11,13 @@ import {
   tolerates,
   type Words,
 } from './draw-nemesis.ts';
-import { configure, drawRequest, type ModeChoice, type SearchSpace } from './draw-request.ts';
+import {
+  configure,
+  drawRequest,
+  listExtremeKnobs,
+  type ModeChoice,
+  type SearchSpace,
+} from './draw-request.ts';
 import {
   drawHeavyRound,
   drawSharedRound,
@@ -153,8 +159,4 @@ function listFaultRounds(
     ...(heavy ? [heavy] : []),
     ...otherModes.flatMap((each) => draw(withFlags(space, { mode: each.name }), selectPlain(each))),
   ];
-}
-
-function listExtremeKnobs({ knobs }: SearchSpace): KnobSetting[] {
-  return Object.values(knobs).flatMap((values) => values.slice(0, 1));
 }
