@@ -37,6 +37,8 @@ test.each([
   ['-Dssl.keyStore.password=abc', '-Dssl.keyStore.password=***'],
   ['--peer=http://u:abc@host', '--peer=http://u:***@host'],
   ['--auth=trust --private-key=/etc/db.pem', '--auth=trust --private-key=/etc/db.pem'],
+  ['--token=k9Xq41 --admin-token k9Xq42', '--token=*** --admin-token ***'],
+  ['--auth-token=simple --cluster-token c9Xq43', '--auth-token=simple --cluster-token c9Xq43'],
   ['--skip-password --initial-cluster-token=t', '--skip-password --initial-cluster-token=t'],
 ])('masks the arguments %s as %s', (args, shown) => {
   expect(redactArguments(args.split(' ')).join(' ')).toBe(shown);

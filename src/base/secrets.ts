@@ -28,6 +28,8 @@ const PUBLIC_ENDING =
 const CREDENTIAL_NAME = new RegExp(`${CREDENTIAL_ENDING}$`);
 const SECRET_NAME = new RegExp(`${SECRET_WORD}|${SECRET_ENDING}$`);
 const SECRET_FLAG = new RegExp(`^-[\\w.-]*${SECRET_ENDING}$`, 'i');
+const TOKEN_FLAG = /^-[\w.-]*token$/i;
+const FLAG_WITH_VALUE = /^(-[\w.-]+)=(.+)$/s;
 const SECRET_SETTING = new RegExp(`(${SECRET_ENDING}=)([^\\s&;'"]+)`, 'gi');
 const SECRET_ARGUMENT = new RegExp(`^([\\w.-]*${SECRET_ENDING}[= ])(.+)$`, 'is');
 /** A flag and its value within one argument, such as the script of `sh -c`. */
@@ -169,15 +171,27 @@ export function splitAddresses(addresses: string): string[] {
 /** Masks the secrets in the arguments of a server, and remembers them for `redact`. */
 export function redactArguments(args: readonly string[]): string[] {
   return args.map((arg, i) =>
-    SECRET_FLAG.test(args[i - 1] ?? '') && !arg.startsWith('--')
+    isSecretFlag(args[i - 1] ?? '', arg) && !arg.startsWith('--')
       ? maskSecret(arg, '', arg)
       : arg
+          .replace(FLAG_WITH_VALUE, (match, flag: string, value: string) =>
+            isTokenFlag(flag, value) ? maskSecret(match, `${flag}=`, value) : match,
+          )
           .replace(SECRET_ARGUMENT, maskSecret)
           .replaceAll(SECRET_SETTING, (match, prefix: string, value: string) =>
             PLACEHOLDER.test(value) ? match : maskSecret(match, prefix, value),
           )
           .replaceAll(URL_PASSWORD, maskSecret),
   );
+}
+
+function isSecretFlag(flag: string, value: string): boolean {
+  return SECRET_FLAG.test(flag) || isTokenFlag(flag, value);
+}
+
+/** The value decides, because etcd's `--auth-token` takes the name of a mechanism. */
+function isTokenFlag(flag: string, value: string): boolean {
+  return TOKEN_FLAG.test(flag) && isSecretSetting(flag, value);
 }
 
 /** Masks a command line that is only shown. No replay needs it, so the values that may be credentials are masked too. */
