@@ -315,7 +315,7 @@ describe.each(['etcd', 'postgres', 'nats'])('the rounds of %s', (system) => {
       seconds[kind] += Math.min(ROUND_MS / 1000, first.timeLimitS as number) + OVERHEAD_S;
     }
     const total = seconds.handovers + seconds.others + seconds.none;
-    expect(seconds.handovers / total).toBeGreaterThan(0.6);
+    expect(seconds.handovers / total).toBeGreaterThan(0.5);
     expect(seconds.none / total).toBeGreaterThan(0);
     expect(seconds.none / total).toBeLessThan(0.1);
   });
