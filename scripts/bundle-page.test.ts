@@ -33,7 +33,7 @@ test('bundles the page with the licence notice of each library', { timeout: 120_
   const text = await pageText();
   expect(text.length).toBeGreaterThan(100_000);
   const notices = text.slice(text.lastIndexOf('<!--')).split('\n## ').slice(1);
-  const names = notices.map((notice) => notice.split(' ')[0]);
+  const names = notices.map((notice) => notice.split(' ')[0] ?? '');
   expect(names.toSorted()).toEqual([
     'ansi-regex',
     'base64-js',
