@@ -163,6 +163,23 @@ test('lets operations of different files overlap at equal times', async () => {
   expect(verdict.valid).toBe(true);
 });
 
+test.each([
+  [2, true],
+  [1, false],
+])("keeps the order of a client's events within one tick: a read of %i", async (read, valid) => {
+  const calls: Call[] = [
+    ['write', 1, 2, 2],
+    ['write', 2, 2, 2],
+    ['read', read, 2, 2],
+  ];
+  const { verdict } = await checkParts({
+    'a.jsonl': rows(toEvents(calls)),
+    // This read overlaps all three operations, so it may return the first value.
+    'b.jsonl': rows(toEvents([['read', 1, 2, 2]])),
+  });
+  expect(verdict.valid).toBe(valid);
+});
+
 test('keeps apart the transactions of files that number them alike', async () => {
   const table = (...lines: string[]): string => ['txn_id,client,op,key,value', ...lines].join('\n');
   const check = async (y: string): Promise<unknown> => {

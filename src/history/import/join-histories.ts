@@ -25,7 +25,7 @@ export function joinHistories(parts: readonly Part[], chooseTies?: ChooseTies): 
   const rows = parts.flatMap(({ history }) => history.events).map(toRow);
   const operations = pairByTime(rows) ?? rejectJoin("a client's operations overlap");
   const sink = { chooseTies, note: (note: string) => notes.push(note) };
-  const merged = [...inTimeOrder(operations, sink)];
+  const merged = [...inTimeOrder(operations, sink, { isInProcessOrder: true })];
   const events = merged.map(({ record }, index) => ({ ...record, index }) as HistoryEvent);
   const nemesis = parts.flatMap(({ history }) => history.nemesis).sort((a, b) => a.time - b.time);
   const final = parts.flatMap(({ history }) => history.final ?? []);

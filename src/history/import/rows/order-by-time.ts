@@ -47,6 +47,8 @@ export interface OperationTimes {
   readonly lanes?: Int32Array;
   /** Whether an operation follows those that end when it starts, instead of overlapping them. */
   readonly isSequential?: boolean;
+  /** Whether each process's operations are listed in the order in which it performed them. A table's rows need not be. */
+  readonly isInProcessOrder?: boolean;
 }
 
 export interface EventOrder {
@@ -62,7 +64,8 @@ export interface EventOrder {
 
 /**
  * The sort order of events with equal times. Invocations come first and completions last, except that one process per
- * clock tick may complete an operation and invoke its next one in between. `EARLY_END` applies to sequential ties.
+ * clock tick may complete an operation and invoke its next one in between, or several if their order is known.
+ * `EARLY_END` applies to sequential ties.
  */
 const EARLY_END = -1;
 const BEGIN = 0;
@@ -104,9 +107,11 @@ export function orderByTime(times: OperationTimes): EventOrder {
  * that have equal times.
  */
 function assignLanes(
-  { begins, ends, process, lanes: assignedLanes, isSequential = false }: OperationTimes,
+  times: OperationTimes,
   sorted: Int32Array,
 ): Omit<EventOrder, 'events'> & { tickOrder: Int8Array } {
+  const { begins, ends, process, lanes: assignedLanes } = times;
+  const { isSequential = false, isInProcessOrder = false } = times;
   const tickOrder = new Int8Array(2 * sorted.length);
   const lanes = new Int32Array(sorted.length);
   /** The most recent operation in each virtual process (lane), indexed by process and then by lane. */
@@ -120,6 +125,7 @@ function assignLanes(
   let tiedCount = 0;
   /** The most recent time at which a process both completed one operation and invoked its next. */
   let lastSameTickTime = Number.NaN;
+  let lastSameTickProcess: number | undefined;
   const hasEnded = (i: number, time: number): boolean =>
     (ends[i] as number) < time || (ends[i] === time && tickOrder[2 * i + 1] === EARLY_END);
   for (let at = 0; at < sorted.length; at++) {
@@ -139,12 +145,15 @@ function assignLanes(
     tickOrder[2 * i] = BEGIN;
     tickOrder[2 * i + 1] = isSequential && ends[i] !== begin ? EARLY_END : END;
     if (assigned < 0 && lane !== 0 && first !== undefined) {
+      const mayContinue = isInProcessOrder && lastSameTickProcess === process[i];
       if (ends[first] !== begin) overlappingCount++;
-      else if (lastSameTickTime === begin) tiedCount++;
+      else if (lastSameTickTime === begin && !mayContinue) tiedCount++;
       else {
         lastSameTickTime = begin;
+        lastSameTickProcess = process[i];
         lane = 0;
-        tickOrder[2 * i] = NEXT_BEGIN;
+        // Events with the same rank keep the order of their operations.
+        tickOrder[2 * i] = isInProcessOrder ? PREVIOUS_END : NEXT_BEGIN;
         tickOrder[2 * first + 1] = PREVIOUS_END;
       }
     }

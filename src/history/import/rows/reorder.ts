@@ -40,11 +40,13 @@ export function reorder(
 export function* inTimeOrder(
   unsorted: readonly Operation[],
   sink: Partial<Pick<RecordSink, 'note' | 'chooseTies'>>,
+  { isInProcessOrder = false } = {},
 ): Iterable<Row> {
   const operations = unsorted.toSorted((a, b) => a.line - b.line);
   const origin = operations[0]?.begins as Timestamp;
   const processes = new Map<unknown, number>();
   const times = {
+    isInProcessOrder,
     begins: Float64Array.from(operations, ({ begins }) => elapsedBetween(origin, begins)),
     ends: Float64Array.from(operations, ({ ends }) =>
       ends ? elapsedBetween(origin, ends) : Number.NaN,
