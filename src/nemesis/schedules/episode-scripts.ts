@@ -50,6 +50,8 @@ const TIMED_EVENTS = 3;
 /** Each crash comes this many disk steps later than the previous one, so that the node still lags after the early ones. */
 const STEP_STRIDE = 3;
 const STEP_CRASHES = 5;
+/** The number of catch-ups with two lagging followers in each cycle of the variants. */
+const SECOND_LAG_WEIGHT = 3;
 /** Other threads and nodes continue for this long after the disk has stopped. */
 const STALL_MS = 200;
 const DISK_ERRORS = ['full', 'eio'];
@@ -131,7 +133,7 @@ function listVariants(draw: Draw): Variant[] {
     // A state transfer has many steps, of which one catch-up reaches only some.
     ...(step ? Array<Variant>(STEP_STRIDE).fill({ ...step, meanwhile: usual }) : []),
     ...(second
-      ? Array<Variant>(STEP_STRIDE).fill({ event: 'leader', meanwhile: 'second lag' })
+      ? Array<Variant>(SECOND_LAG_WEIGHT).fill({ event: 'leader', meanwhile: 'second lag' })
       : []),
   ];
 }

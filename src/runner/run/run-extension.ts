@@ -54,11 +54,11 @@ export interface RunExtension {
   describeOpening?(): Progress['opening'];
   /** Adds the extension's own disturbances to the circumstances of an exit. */
   reviewExit?(exit: ExitEvent): ExitEvent;
-  /** Receives each event of the workload's clients. A completion is passed together with its invocation. */
-  /** Of the runs that share their faults, only the first receives them. */
+  /** Receives each change of a fault. Of the runs that share their faults, only the first receives them. */
   onFault?(fault: Fault, nodes: readonly NodeName[], phase: FaultPhase): void;
   /** The bytes of large values that the system has acknowledged beside the workload's operations. */
   readonly bulkBytes?: number;
+  /** Receives each event of the workload's clients. A completion is passed together with its invocation. */
   onOperation?(event: HistoryEvent, invocation?: HistoryEvent): void;
   /** Called when no further operation may start. It must be idempotent. */
   stopLoad?(): void;
