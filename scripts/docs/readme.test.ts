@@ -30,12 +30,13 @@ test('the figures on speed are those of the performance page', () => {
   expect(section.replaceAll('\n', ' ').match(/\d[\d,.]* \w+/g)).toEqual(figures);
 });
 
-test('the figures on a pass are those of the performance page', () => {
-  const share = (label: string): string => `${readFigures(label)['No flags']?.replace(' ', '')}`;
-  const text = readme.replaceAll('\n', ' ');
-  expect(text).toContain(`of ${readFigures('all')['Bugs']} bugs, ${share('all')} of`);
-  for (const protocol of ['Hermes', 'Raft', 'Multi-Paxos'])
-    expect(text).toContain(`${share(protocol)} in ${protocol}`);
+test('the figure on unseen bugs is that of the performance page', () => {
+  const blocks = readDoc('reference/performance.md').split('\n\n');
+  const table = blocks.find((block) => block.includes('ZOOKEEPER-2845')) ?? '';
+  const counts = Array.from(table.matchAll(/\| (\d+) \|$/gm), ([, count]) => Number(count));
+  expect(counts).toHaveLength(6);
+  expect(counts.filter((count) => count > 0)).toHaveLength(1);
+  expect(readme).toMatch(/only one of\s\[six published bugs\]/);
 });
 
 /** Returns the cells of a table row on the performance page, by the headings of their columns. */
