@@ -7,7 +7,7 @@ const GUIDES: [path: string, commands: number][] = [
   ['guides/debugging.md', 5],
   ['guides/tutorial.md', 3],
   ['store/cluster.md', 5],
-  ['guides/your-system.md', 6],
+  ['guides/your-system.md', 7],
   ['../README.md', 2],
 ];
 
