@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 // The launcher. An older Node must be able to parse and link it, so that it can report the version.
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import module from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { OLDEST, versionError } from './oldest-node.cjs';
@@ -28,7 +28,9 @@ async function start() {
   // Source maps cost one file read per module and only improve stack traces.
   if (process.env.DEBUG !== undefined) module.setSourceMapsSupport(true, { nodeModules: true });
   const { main } = await import('../dist/src/cli/main.js');
-  await main({ root });
+  const versionFile = `${root}dist/version.txt`;
+  const version = existsSync(versionFile) ? readFileSync(versionFile, 'utf8') : undefined;
+  await main({ root, version });
 }
 
 function fail(...lines) {

@@ -11,6 +11,7 @@ import { HOST_ENTRIES, programFiles } from '../src/cluster/docker/image/program-
 import { pageText } from './bundle-page.ts';
 import { writeBundle } from './bundle.ts';
 import { formatLicenses } from './licenses.ts';
+import { findVersion } from './version.ts';
 
 const root = normalizePath(fileURLToPath(new URL('..', import.meta.url)));
 const manifest = `${root}oclif.manifest.json`;
@@ -20,6 +21,7 @@ await Promise.all([writeDeclarations(), writeCode(), writeTranscripts()]);
 // This throws if the code for containers or remote hosts lacks a file or imports a package.
 for (const entries of [undefined, HOST_ENTRIES]) programFiles(`${root}dist/src`, entries, '.js');
 await writeManifest();
+await writeFile(`${root}dist/version.txt`, findVersion(root));
 
 /** Writes the playground and the bundle, with one SBOM for both. */
 async function writeCode(): Promise<void> {

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { type Interfaces, settings } from '@oclif/core';
+import { findVersion } from './version.ts';
 
 /** Turns off oclif's own transpiler, because Node runs TypeScript, and returns the options for `Config.load`. */
 export function configureSourceLoading(): Interfaces.LoadOptions {
@@ -14,5 +15,5 @@ export function configureSourceLoading(): Interfaces.LoadOptions {
     globPatterns: ['**/*.ts', '!**/*.test.ts'],
   };
   pjson.oclif.helpClass = './src/cli/help.ts';
-  return { root, pjson, ignoreManifest: true };
+  return { root, pjson, version: findVersion(root), ignoreManifest: true };
 }
