@@ -37,6 +37,8 @@ test.each([
   ['-Dssl.keyStore.password=abc', '-Dssl.keyStore.password=***'],
   ['--peer=http://u:abc@host', '--peer=http://u:***@host'],
   ['--auth=trust --private-key=/etc/db.pem', '--auth=trust --private-key=/etc/db.pem'],
+  ['--auth=k9Xq40 --auth swordfish --token=marlin', '--auth=*** --auth *** --token=***'],
+  ['--auth --client-cert-auth=true', '--auth --client-cert-auth=true'],
   ['--token=k9Xq41 --admin-token k9Xq42', '--token=*** --admin-token ***'],
   ['--auth-token=simple --cluster-token c9Xq43', '--auth-token=simple --cluster-token c9Xq43'],
   ['--skip-password --initial-cluster-token=t', '--skip-password --initial-cluster-token=t'],
@@ -59,6 +61,11 @@ test('masks secrets in the flags of a config file', () => {
   const flags =
     '--keep --address=u:abc@h:1 --arg=--requirepass --arg=abc --arg=--password=abc --ops=5';
   expect(redactFlags(flags.split(' ')).join(' ')).toBe(flags.replaceAll('abc', '***'));
+});
+
+test("a server's switch does not mask the next flag of hermes, and its token does not escape behind one", () => {
+  const flags = ['--arg=--auth', '--nodes=3', '--arg=k9Xq39'];
+  expect(redactFlags(flags)).toEqual(['--arg=--auth', '--nodes=3', '--arg=***']);
 });
 
 test('masks a known secret in free text, including its percent-decoded form', () => {

@@ -28,7 +28,10 @@ const PUBLIC_ENDING =
 const CREDENTIAL_NAME = new RegExp(`${CREDENTIAL_ENDING}$`);
 const SECRET_NAME = new RegExp(`${SECRET_WORD}|${SECRET_ENDING}$`);
 const SECRET_FLAG = new RegExp(`^-[\\w.-]*${SECRET_ENDING}$`, 'i');
-const TOKEN_FLAG = /^-[\w.-]*token$/i;
+const CREDENTIAL_FLAG = new RegExp(`^-[\\w.-]*${CREDENTIAL_ENDING}$`, 'i');
+/** The values of a switch, and the mechanisms in PostgreSQL's `--auth` and etcd's `--auth-token`. */
+const AUTH_SETTING =
+  /^(?:on|off|yes|no|[01]|trust|reject|peer|ident|password|md5|scram-sha-256|simple|jwt(?:,.*)?)$/i;
 const FLAG_WITH_VALUE = /^(-[\w.-]+)=(.+)$/s;
 const SECRET_SETTING = new RegExp(`(${SECRET_ENDING}=)([^\\s&;'"]+)`, 'gi');
 const SECRET_ARGUMENT = new RegExp(`^([\\w.-]*${SECRET_ENDING}[= ])(.+)$`, 'is');
@@ -175,7 +178,7 @@ export function redactArguments(args: readonly string[]): string[] {
       ? maskSecret(arg, '', arg)
       : arg
           .replace(FLAG_WITH_VALUE, (match, flag: string, value: string) =>
-            isTokenFlag(flag, value) ? maskSecret(match, `${flag}=`, value) : match,
+            isCredentialFlag(flag, value) ? maskSecret(match, `${flag}=`, value) : match,
           )
           .replace(SECRET_ARGUMENT, maskSecret)
           .replaceAll(SECRET_SETTING, (match, prefix: string, value: string) =>
@@ -186,12 +189,13 @@ export function redactArguments(args: readonly string[]): string[] {
 }
 
 function isSecretFlag(flag: string, value: string): boolean {
-  return SECRET_FLAG.test(flag) || isTokenFlag(flag, value);
+  return SECRET_FLAG.test(flag) || isCredentialFlag(flag, value);
 }
 
-/** The value decides, because etcd's `--auth-token` takes the name of a mechanism. */
-function isTokenFlag(flag: string, value: string): boolean {
-  return TOKEN_FLAG.test(flag) && isSecretSetting(flag, value);
+/** Such a flag takes a token in one server and a setting in another, so only the known settings stay visible. */
+function isCredentialFlag(flag: string, value: string): boolean {
+  const isSetting = AUTH_SETTING.test(value) || PLACEHOLDER.test(value);
+  return CREDENTIAL_FLAG.test(flag) && isSecretName(flag) && !isSetting;
 }
 
 /** Masks a command line that is only shown. No replay needs it, so the values that may be credentials are masked too. */
@@ -214,10 +218,14 @@ export function redactCommandLine(argv: readonly string[]): string[] {
 /** Masks the secrets in flags of hermes that are written as `--name=value`. */
 export function redactFlags(flags: readonly string[]): string[] {
   const parts = flags.map((flag) => /^(--[\w-]+=)(.*)$/s.exec(flag) ?? ['', flag, '']);
-  const values = redactArguments(parts.map(([, , value = '']) => value));
-  return parts.map(([, name], i) =>
-    name === '--address=' ? name + redactAddresses(values[i] ?? '') : `${name}${values[i]}`,
-  );
+  // A server's switch such as `--arg=--auth` must not claim the value of the next flag of hermes.
+  const values = new Map<string | undefined, string[]>();
+  for (const [name, same] of Map.groupBy(parts, ([, each]) => each))
+    values.set(name, redactArguments(same.map(([, , value = '']) => value)));
+  return parts.map(([, name]) => {
+    const value = values.get(name)?.shift() ?? '';
+    return `${name}${name === '--address=' ? redactAddresses(value) : value}`;
+  });
 }
 
 /** Remembers the values of variables such as `PGPASSWORD`, which a client or a server may repeat in an error. */
