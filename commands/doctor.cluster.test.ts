@@ -28,8 +28,8 @@ test('examines this machine and leaves nothing behind', async () => {
     ]),
   );
   for (const finding of found.findings) {
-    expect(finding.says).not.toBe('');
-    expect(finding.works || finding.mend !== undefined).toBe(true);
+    expect(finding.description).not.toBe('');
+    expect(finding.works || finding.fix !== undefined).toBe(true);
   }
   expect(existsSync(`${directory}/not`)).toBe(false);
 });
@@ -46,7 +46,7 @@ test('exits with 254 and suggests a fix if the machine cannot run a cluster', as
   const found = JSON.parse(stdout) as Examination;
   expect(found.ready).toBe(false);
   const broken = found.findings.filter((finding) => finding.needed && !finding.works);
-  expect(broken.map(({ name, mend }) => [name, mend])).toEqual([
+  expect(broken.map(({ name, fix }) => [name, fix])).toEqual([
     ['state-folder', 'Set HERMES_STATE to a directory that you own on a local disk.'],
   ]);
 });

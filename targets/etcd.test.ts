@@ -98,6 +98,10 @@ test.each([
   ['3.10.1', 'ETCD_WATCH_PROGRESS_NOTIFY_INTERVAL'],
 ])('starts etcd %s with %s', (version, name) => {
   const [node] = parseAddresses('127.0.0.1:1', 'run', etcd);
-  const start = { bootstrap: true, founders: ['n1'], ...(version !== undefined && { version }) };
+  const start = {
+    bootstrap: true,
+    initialMembers: ['n1'],
+    ...(version !== undefined && { version }),
+  };
   expect(etcd.program?.(node as NodeInfo, start).env).toEqual({ [name]: '1s' });
 });

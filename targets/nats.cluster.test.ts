@@ -29,7 +29,7 @@ async function createNodes(): Promise<NodeInfo[]> {
 }
 
 function startServer(node: NodeInfo): ChildProcess {
-  const { args, files = {} } = nats.program!(node, { bootstrap: true, founders: NAMES });
+  const { args, files = {} } = nats.program!(node, { bootstrap: true, initialMembers: NAMES });
   mkdirSync(node.dataDir);
   for (const [name, text] of Object.entries(files)) writeFileSync(join(node.dataDir, name), text);
   const child = spawn(server as string, args, { cwd: node.dataDir, stdio: 'ignore' });

@@ -12,7 +12,7 @@ const node = { name: 'n1', dataDir: '/data', places } as unknown as NodeInfo;
 
 test('the mode sync sets sync_interval, and rejects a version that lacks it', () => {
   const program = (version: string): Program | undefined =>
-    nats.inMode?.('sync').program?.(node, { bootstrap: true, founders: ['n1'], version });
+    nats.inMode?.('sync').program?.(node, { bootstrap: true, initialMembers: ['n1'], version });
   expect(program('2.10.27')?.files?.['nats.conf']).toContain('"sync_interval": "always"');
   expect(() => program('2.9.10')).toThrow('needs NATS 2.10 or later');
 });
@@ -21,7 +21,7 @@ test.each(['2.9.10', '2.15.1'])(
   'the knob of %s selects files that keep the mode sync',
   (version) => {
     const { files } =
-      nats.inMode?.('sync').program?.(node, { bootstrap: true, founders: ['n1'] }) ?? {};
+      nats.inMode?.('sync').program?.(node, { bootstrap: true, initialMembers: ['n1'] }) ?? {};
     for (const { args } of Object.values(nats.knobs?.(version) ?? {}).flat())
       expect(files?.[String(args[0]).replace('--config=', '')]).toContain(
         '"sync_interval": "always"',

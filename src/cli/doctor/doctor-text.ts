@@ -26,8 +26,8 @@ function formatFinding(finding: Finding): string[] {
   const sign = finding.works ? '✔' : finding.needed ? '✘' : '–';
   const head = `  ${sign} ${finding.name.padEnd(NAME_COLUMNS - 1)} `;
   const indent = ' '.repeat(head.length);
-  const description = wrap(finding.says, COLUMNS - head.length);
-  const fix = finding.mend === undefined ? [] : wrap(finding.mend, COLUMNS - head.length - 2);
+  const description = wrap(finding.description, COLUMNS - head.length);
+  const fix = finding.fix === undefined ? [] : wrap(finding.fix, COLUMNS - head.length - 2);
   return [
     ...description.map((text, at) => (at === 0 ? head : indent) + text),
     ...fix.map((text, at) => `${indent}${at === 0 ? '→ ' : '  '}${text}`),

@@ -7,9 +7,9 @@ export interface Finding {
   /** Whether every cluster requires this feature. */
   readonly needed: boolean;
   /** A short description of what was observed. */
-  readonly says: string;
+  readonly description: string;
   /** A one-sentence suggestion for fixing the problem. */
-  readonly mend?: string;
+  readonly fix?: string;
 }
 
 export function passed(
@@ -18,7 +18,7 @@ export function passed(
   description: string,
   needed = false,
 ): Finding {
-  return { group, name, works: true, needed, says: description };
+  return { group, name, works: true, needed, description };
 }
 
 export function failed(
@@ -28,5 +28,5 @@ export function failed(
   fix: string,
   needed = false,
 ): Finding {
-  return { group, name, works: false, needed, says: description, mend: fix };
+  return { group, name, works: false, needed, description, fix };
 }

@@ -66,7 +66,7 @@ describe('machine', () => {
     expect(finding('system')).toMatchObject({
       works: false,
       needed: true,
-      mend: expect.stringContaining('WSL'),
+      fix: expect.stringContaining('WSL'),
     });
   });
 
@@ -74,10 +74,10 @@ describe('machine', () => {
     machine.platform = 'darwin';
     expect(finding('system')).toMatchObject({
       works: true,
-      says: expect.stringContaining('macOS'),
+      description: expect.stringContaining('macOS'),
     });
     Object.assign(machine, { platform: 'linux', release: '6.1-microsoft-standard' });
-    expect(finding('system')?.says).toContain('under WSL');
+    expect(finding('system')?.description).toContain('under WSL');
   });
 
   test('warns about a single core and low memory without failing', () => {
@@ -86,7 +86,7 @@ describe('machine', () => {
     expect(finding('memory')).toMatchObject({
       works: false,
       needed: false,
-      mend: expect.stringContaining('--nodes 3'),
+      fix: expect.stringContaining('--nodes 3'),
     });
   });
 });
@@ -95,14 +95,19 @@ describe('processes', () => {
   test('reports a process that cannot be spawned', async () => {
     process.execPath = join(real.tools, 'nothing');
     expect(await examineProcesses()).toMatchObject([
-      { name: 'process', works: false, needed: true, says: expect.stringContaining('ENOENT') },
+      {
+        name: 'process',
+        works: false,
+        needed: true,
+        description: expect.stringContaining('ENOENT'),
+      },
     ]);
   });
 
   test('reports a process that exits immediately', async () => {
     process.execPath = program('node', 'exit 3');
     expect(await examineProcesses()).toMatchObject([
-      { works: false, says: expect.stringContaining('exit 3') },
+      { works: false, description: expect.stringContaining('exit 3') },
     ]);
   });
 });
@@ -114,8 +119,8 @@ describe('programs', () => {
     // The sbin directories are searched regardless of PATH, but redis-cli is not installed there.
     expect(redis).toMatchObject({
       works: false,
-      says: 'not installed',
-      mend: expect.stringContaining('hermes repl'),
+      description: 'not installed',
+      fix: expect.stringContaining('hermes repl'),
     });
     // libfaketime is a library, so it is not looked up in PATH.
     expect(faketime).toMatchObject({ name: 'libfaketime', needed: false });
@@ -125,7 +130,7 @@ describe('programs', () => {
     program('redis-cli', 'echo redis-cli 9.9');
     process.env['PATH'] = `${real.tools}:${real.path}`;
     const [redis] = await examinePrograms();
-    expect(redis).toMatchObject({ name: 'redis-cli', works: true, says: 'redis-cli 9.9' });
+    expect(redis).toMatchObject({ name: 'redis-cli', works: true, description: 'redis-cli 9.9' });
     program('redis-cli', 'exit 1');
     expect((await examinePrograms())[0]).toMatchObject({ works: false });
   });
@@ -153,12 +158,12 @@ describe('containers', () => {
         name: 'docker',
         works: false,
         needed: false,
-        says: 'the Docker engine is not responding',
-        mend: 'Start it.',
+        description: 'the Docker engine is not responding',
+        fix: 'Start it.',
       },
     ]);
     probe.docker = { ...none, problem: { reason: 'it fell over', fix: '' } };
-    expect((await examineContainers())[0]?.mend).toMatch(/docker info/);
+    expect((await examineContainers())[0]?.fix).toMatch(/docker info/);
   });
 
   test('reports the engine, the image and the supported packet faults', async () => {
@@ -167,15 +172,19 @@ describe('containers', () => {
       {
         name: 'docker',
         works: true,
-        says: expect.stringMatching(/99\.1.*the first run will build/),
+        description: expect.stringMatching(/99\.1.*the first run will build/),
       },
     ]);
     const packets = { ...all, netem: 'the kernel has no sch_netem' };
     probe.docker = { ...none, engine: '99.1', imageReady: true, packets };
     expect(await examineContainers()).toMatchObject([
-      { works: true, says: expect.stringContaining('the hermes image is ready') },
-      { name: 'docker-packets', works: true, says: expect.not.stringContaining('reordered') },
-      { name: 'docker-netem', works: false, says: expect.stringContaining('sch_netem') },
+      { works: true, description: expect.stringContaining('the hermes image is ready') },
+      {
+        name: 'docker-packets',
+        works: true,
+        description: expect.not.stringContaining('reordered'),
+      },
+      { name: 'docker-netem', works: false, description: expect.stringContaining('sch_netem') },
     ]);
     const no = Object.fromEntries(Object.keys(all).map((features) => [features, 'no rights']));
     probe.docker = { ...none, packets: no };
@@ -186,10 +195,10 @@ describe('containers', () => {
     const dead = [{ id: 'c1', name: 'mine', dir: '/d', host: 'h', objects: ['a', 'b'] }];
     probe.docker = { ...none, engine: '99.1', dead, oldImages: ['hermes:1', 'hermes:2'] };
     expect((await examineContainers()).slice(1)).toMatchObject([
-      { name: 'left-c1', works: false, mend: 'hermes cluster down --name mine' },
+      { name: 'left-c1', works: false, fix: 'hermes cluster down --name mine' },
       {
-        says: '2 images from older versions of hermes',
-        mend: expect.stringContaining('hermes:1 hermes:2'),
+        description: '2 images from older versions of hermes',
+        fix: expect.stringContaining('hermes:1 hermes:2'),
       },
     ]);
   });
@@ -217,8 +226,8 @@ describe('namespaces', () => {
         name: 'netns',
         works: false,
         needed: false,
-        says: 'forbidden',
-        mend: 'Allow it.',
+        description: 'forbidden',
+        fix: 'Allow it.',
       },
     ]);
   });
@@ -233,10 +242,10 @@ describe('namespaces', () => {
     expect(found[0]).toMatchObject({
       name: 'netns',
       works: true,
-      says: expect.stringContaining('without root'),
+      description: expect.stringContaining('without root'),
     });
     expect(found.filter(({ works }) => !works)).toMatchObject([
-      { name: 'tc-netem', says: 'forbidden', mend: 'Allow it.' },
+      { name: 'tc-netem', description: 'forbidden', fix: 'Allow it.' },
     ]);
   });
 
@@ -246,7 +255,7 @@ describe('namespaces', () => {
       (await examineNamespaces()).find(({ name }) => name === 'user-namespaces');
     expect(await output()).toMatchObject({ works: true });
     probe.others = problem;
-    expect(await output()).toMatchObject({ works: false, mend: 'Allow it.' });
+    expect(await output()).toMatchObject({ works: false, fix: 'Allow it.' });
     probe.others = undefined;
   });
 
@@ -273,7 +282,7 @@ test('suggests a fix if the state directory cannot be created', async () => {
       name: 'state-folder',
       works: false,
       needed: true,
-      mend: expect.stringContaining('HERMES_STATE'),
+      fix: expect.stringContaining('HERMES_STATE'),
     },
   ]);
 });

@@ -9,7 +9,9 @@ import {
 import { failed, passed, type Finding } from './finding.ts';
 
 /** Maps each network feature to the name of its finding and the description shown if it works. */
-const FAULTS: Readonly<Partial<Record<NetworkFeature, readonly [name: string, says: string]>>> = {
+const FAULTS: Readonly<
+  Partial<Record<NetworkFeature, readonly [name: string, description: string]>>
+> = {
   loss: ['loss', 'random and burst packet loss work (iptables statistic match)'],
   disconnect: ['disconnect', 'connections can be reset (ss -K)'],
   copies: ['iptables-tee', 'packets can be duplicated'],

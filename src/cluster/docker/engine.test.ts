@@ -169,8 +169,8 @@ describe('refusals', () => {
       {
         name: 'docker',
         works: false,
-        says: expect.stringMatching(reason),
-        mend: expect.stringMatching(fix),
+        description: expect.stringMatching(reason),
+        fix: expect.stringMatching(fix),
       },
     ]);
   });

@@ -208,7 +208,7 @@ describe.skipIf(reason !== undefined)(
         expect.objectContaining({
           name: 'nobody',
           works: false,
-          says: expect.stringMatching(/unknown host/),
+          description: expect.stringMatching(/unknown host/),
         }),
       ]);
     });

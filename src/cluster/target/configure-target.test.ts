@@ -26,7 +26,7 @@ test('combines mode, build and arguments and records them for later processes', 
   const own = withSpec(db(), { kind: 'module', path: '/some-db.ts', name: 'some-db' });
   const chosen = { mode: 'loose', build: BUILD, args: ['--fast'] };
   const used = configureTarget(own, chosen);
-  const start = { bootstrap: true, founders: [] };
+  const start = { bootstrap: true, initialMembers: [] };
   expect(used.program?.({} as NodeInfo, start)).toMatchObject({
     command: BUILD.path,
     args: ['loose', '--fast'],
@@ -37,6 +37,6 @@ test('combines mode, build and arguments and records them for later processes', 
 
 test('drops an environment variable that a flag overrides', () => {
   const used = configureTarget(db(), { args: ['--log-level=3', '--kind', 'size'] });
-  const program = used.program?.({} as NodeInfo, { bootstrap: true, founders: [] });
+  const program = used.program?.({} as NodeInfo, { bootstrap: true, initialMembers: [] });
   expect(program?.env).toEqual({ LOG_LEVEL: '2' });
 });

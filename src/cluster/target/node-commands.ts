@@ -16,7 +16,7 @@ import { toSingleCommand } from './shell-program.ts';
 export function buildNodeCommands(
   target: Target,
   info: NodeInfo,
-  founders: readonly NodeName[],
+  initialMembers: readonly NodeName[],
   members?: readonly NodeName[],
 ): Programs {
   if (target.program === undefined) {
@@ -26,8 +26,8 @@ export function buildNodeCommands(
     );
   }
   // Only initial members bootstrap the cluster. Later nodes join the existing one.
-  const bootstrap = founders.includes(info.name) && members === undefined;
-  const start = { bootstrap, founders, ...(members && { joining: { members } }) };
+  const bootstrap = initialMembers.includes(info.name) && members === undefined;
+  const start = { bootstrap, initialMembers, ...(members && { joining: { members } }) };
   const first = target.program(info, start);
   const node = first.notAsRoot === true ? withoutRoot(info) : info;
   return {
@@ -41,8 +41,8 @@ export function formatServerCommand(
   target: Target,
   infos: readonly NodeInfo[],
 ): string | undefined {
-  const founders = infos.map(({ name }) => name);
-  const program = infos[0] && target.program?.(infos[0], { bootstrap: true, founders });
+  const initialMembers = infos.map(({ name }) => name);
+  const program = infos[0] && target.program?.(infos[0], { bootstrap: true, initialMembers });
   if (program === undefined) return undefined;
   // A secret would no longer be recognized once it has been quoted.
   return redactCommandLine([program.command, ...program.args])

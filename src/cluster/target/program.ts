@@ -38,8 +38,8 @@ export interface StartOptions {
    * for nodes that join later.
    */
   readonly bootstrap: boolean;
-  /** The initial members of the cluster, regardless of later membership changes. */
-  readonly founders: readonly NodeName[];
+  /** The nodes with which the cluster started, regardless of later membership changes. */
+  readonly initialMembers: readonly NodeName[];
   /**
    * This is set until a new or emptied node has joined. `members` lists it and the nodes that have not left, in order.
    */

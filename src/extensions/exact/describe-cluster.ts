@@ -98,6 +98,6 @@ function listPrograms(
   const shared = { run: 'guest', listen: address, dataDir: '/nonexistent', places };
   return places.flatMap((place) => {
     const node = { ...place, ...shared, peers: places.filter((peer) => peer !== place) };
-    return target.program?.(node, { bootstrap: true, founders: plan.nodes }) ?? [];
+    return target.program?.(node, { bootstrap: true, initialMembers: plan.nodes }) ?? [];
   });
 }

@@ -125,7 +125,7 @@ function replicaProgram(
     '--drop-root',
   ];
   if (peers.length > 0) args.push('--peers', peers.join(','));
-  args.push('--acceptors', start.founders.map(nodeNumber).join(','));
+  args.push('--acceptors', start.initialMembers.map(nodeNumber).join(','));
   if (node.socket !== undefined) args.push('--socket', node.socket);
   if (start.bootstrap) args.push('--bootstrap');
   if (options.timeScale !== undefined) args.push('--time-scale', String(options.timeScale));

@@ -152,7 +152,7 @@ export class WarmCluster {
   /** Modes that differ only in their clients have the same programs, and so share a cluster. */
   #describeSettings({ context: { subject, workload, services } }: TestSetup, plan: Plan): string {
     const target = subject.createTarget(plan, { name: this.#name, workload, traceDir: undefined });
-    const start = { bootstrap: true, founders: plan.nodes };
+    const start = { bootstrap: true, initialMembers: plan.nodes };
     const nodes = services === undefined ? this.#opened.system.infos : [];
     return JSON.stringify([plan.nodes, nodes?.map((node) => target.program?.(node, start))]);
   }
