@@ -11,9 +11,6 @@ export default class BugsCommand extends HermesCommand {
     const { listBugs, formatBugs } = await import('../src/kv/bugs/bug-list.ts');
     const bugs = listBugs();
     for (const line of formatBugs(bugs)) this.log(line);
-    // The id keeps its original name in JSON, for compatibility.
-    return {
-      bugs: bugs.map(({ name, protocol, id, ...bug }) => ({ name, protocol, zoo: id, ...bug })),
-    };
+    return { bugs };
   }
 }

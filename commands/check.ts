@@ -61,12 +61,12 @@ export default class CheckCommand extends HermesCommand {
       description:
         'guarantees to check for, such as snapshot-isolation or session-guarantees; by default, those that the history names, or else linearizable or strict-serializable',
     }),
-    // This older flag is no alias of --expect, because it rejects the names of checkers.
     'consistency-models': Flags.string({
       multiple: true,
       multipleNonGreedy: true,
-      hidden: true,
       exclusive: ['expect'],
+      description:
+        'transactions: consistency models to check for, as in Jepsen; unlike --expect, it accepts no checkers',
     }),
     'require-proof': Flags.boolean({
       description:
@@ -147,7 +147,6 @@ export default class CheckCommand extends HermesCommand {
         'whether an operation that failed with a timeout did not happen or is indeterminate (default: failed)',
     })(),
     'check-time-limit': Flags.integer({
-      aliases: ['time-limit'],
       min: 1,
       description: 'time limit per history, in seconds (default: 60, plus 1000 per gigabyte)',
     }),
@@ -157,7 +156,6 @@ export default class CheckCommand extends HermesCommand {
         'maximum search steps per key (default: one million, plus 200 per operation, or 40 with wgl), or per isolation level for transactions (default: ten million, plus 250 per read or write)',
     }),
     'check-memory': Flags.string({
-      aliases: ['memory'],
       description: "memory limit, such as 512m or 8g (default: a quarter of the machine's memory)",
     }),
     workers: Flags.integer({
@@ -170,7 +168,6 @@ export default class CheckCommand extends HermesCommand {
         'print one line per history; for large histories, also skip the witness and the self-check',
     }),
     report: Flags.boolean({
-      aliases: ['page'],
       allowNo: true,
       default: true,
       description:

@@ -84,7 +84,7 @@ describe.skipIf(problem !== undefined)(`commands on containers${skipNote}`, () =
     expect(ran.stdout).toMatch(/--memory 512m/);
     expect(ran.code).toBe(0);
     expect(await listEngineResources(state.root)).toEqual([]);
-    const replay = await json('replay', '--trace', '--store', store);
+    const replay = await json('replay', '--verify-trace', '--store', store);
     expect(replay).toMatchObject({ valid: true, deviations: [] });
     expect(replay['lives']).toBeGreaterThan(3); // At least one node was restarted.
   });

@@ -172,7 +172,7 @@ describe('a run', () => {
       '4',
       '--seed',
       '6',
-      '--no-figure',
+      '--no-chart',
       '--no-report',
     );
     expect(run).toMatchObject({ code: 2, valid: 'unknown', reason: 'lost', anomalies: [] });
@@ -221,7 +221,7 @@ test.each([
   [['--workload', 'nothing'], /unknown workload "nothing"/],
   [['--bug', 'M99'], /no bug "M99"/],
   [['--cluster', 'nobody'], /--runtime=process cannot .* --cluster/],
-  [['--system', './no-such-target.ts'], /no-such-target.ts cannot be read/],
+  [['--target', './no-such-target.ts'], /no-such-target.ts cannot be read/],
 ])('%j exits with 254 and prints the cause and the fix', async (flags, message) => {
   const { code, stderr, stdout } = await fuzz(...flags).ended;
   expect(code).toBe(254);

@@ -29,7 +29,6 @@ export default class ReplayCommand extends HermesCommand {
       exclusive: ['verify-trace', 'shell-at'],
     }),
     'verify-trace': Flags.boolean({
-      aliases: ['trace'],
       description: 'check the recorded steps against fresh state machines',
     }),
     'shell-at': Flags.integer({
@@ -45,7 +44,6 @@ export default class ReplayCommand extends HermesCommand {
       description: 'do not ask before faulting running pods or creating custom resources',
     }),
     target: Flags.string({
-      aliases: ['system'],
       description: "use this target instead of the run's, for example ./target.ts",
     }),
     protocol: Flags.string({

@@ -19,8 +19,8 @@ export default class RunsCommand extends HermesCommand {
       description: 'maximum number of runs to list',
     }),
     verdict: Flags.option({
-      options: ['valid', 'invalid', 'unknown', 'unchecked', 'unjudged'] as const,
-      description: 'only runs with this verdict (unjudged is a deprecated name for unchecked)',
+      options: ['valid', 'invalid', 'unknown', 'unchecked'] as const,
+      description: 'only runs with this verdict',
     })(),
     workload: Flags.string({ char: 'w', description: 'only runs of this workload' }),
     store: Flags.string({ default: 'histories', description: 'directory of recorded runs' }),

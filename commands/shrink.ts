@@ -25,7 +25,6 @@ export default class ShrinkCommand extends HermesCommand {
         'real clusters: number of candidates that run in parallel (default: two per core, up to 8, and twice as many for recipes while processors are idle)',
     }),
     for: Flags.string({
-      aliases: ['time-limit'],
       default: '10m',
       description: 'time budget, after which the result so far is kept: 90s, 10m',
     }),
@@ -39,7 +38,6 @@ export default class ShrinkCommand extends HermesCommand {
       description: 'do not ask before faulting running pods or creating custom resources',
     }),
     target: Flags.string({
-      aliases: ['system'],
       description: "use this target instead of the run's, for example ./target.ts",
     }),
     store: Flags.string({ default: 'histories', description: 'directory of recorded runs' }),

@@ -46,7 +46,7 @@ async function trace(): Promise<void> {
 beforeAll(trace, 120_000);
 
 test('fresh state machines reproduce a trace of real processes exactly, across kills', async () => {
-  const { code, stdout } = await hermes('replay', '--trace', '--store', real, '--json');
+  const { code, stdout } = await hermes('replay', '--verify-trace', '--store', real, '--json');
   const taken = JSON.parse(stdout) as TraceReplay;
   expect(taken).toMatchObject({ valid: true, deviations: [] });
   expect(taken.lives).toBeGreaterThan(3); // At least one node was restarted.
@@ -66,7 +66,7 @@ test('detects a trace with one altered response', async () => {
   bytes[0] = (bytes[0] as number) ^ 1;
   lines[at] = JSON.stringify({ ...event, bytes: bytes.toString('base64') });
   writeFileSync(path, lines.join('\n'));
-  const { code, stdout } = await hermes('replay', '--trace', '--store', real);
+  const { code, stdout } = await hermes('replay', '--verify-trace', '--store', real);
   writeFileSync(path, sound);
   expect(stdout).toContain('the replay deviated in 1 incarnation');
   expect(code).toBe(1);

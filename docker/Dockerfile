@@ -12,7 +12,5 @@ RUN apt-get update \
 FROM base AS program
 COPY package.json /opt/hermes/
 COPY dist/src /opt/hermes/src
-# Earlier versions of compose.yaml name the entry point by this path.
-RUN ln -s . /opt/hermes/src/harness
 ENV NODE_ENV=production
 ENTRYPOINT ["/usr/local/bin/node", "/opt/hermes/src/cluster/docker/inside/by-hand.js"]

@@ -1,16 +1,9 @@
 /** `hermes/check`: the part of the public API that records and checks histories. It loads no runner, store or driver. */
 export type { Json, NodeName, NodeStatus, Op, OpName, Outcome, Value } from './base/operation.ts';
 export { Definite, Unavailable } from './base/operation.ts';
-export type {
-  Checker,
-  CheckerAnswer,
-  CheckerResult,
-  Model,
-  NondeterministicModel,
-} from './checkers/checker.ts';
+export type { Checker, CheckerResult, Model, NondeterministicModel } from './checkers/checker.ts';
 export type { ConsistencyModel } from './checkers/elle/models.ts';
 export { explain } from './checkers/explain.ts';
-export type { ModelName } from './checkers/models/models.ts';
 export {
   checkLinearizable,
   type CheckLinearizableOptions,

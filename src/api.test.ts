@@ -4,12 +4,10 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { beforeAll, expect, test } from 'vitest';
-import { sourceConfig } from '../scripts/docs/write.ts';
 import * as check from './api-check.ts';
 import * as api from './api.ts';
 import { reachable } from './api-declarations.case.ts';
 import { testDirectory } from './history/directory.case.ts';
-import { PLAN_OPTIONS } from './runner/options/option-table.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
@@ -22,7 +20,6 @@ beforeAll(() => {
   const project = {
     extends: join(root, 'tsconfig.build.json'),
     compilerOptions: { outDir: out, typeRoots: [join(root, 'node_modules/@types')] },
-    files: [join(root, 'src/api-documents.case.ts')],
   };
   writeFileSync(join(out, 'tsconfig.json'), JSON.stringify(project));
   execFileSync(process.execPath, [join(root, 'node_modules/typescript/bin/tsc'), '-p', out], {
@@ -30,50 +27,8 @@ beforeAll(() => {
   });
 }, 120_000);
 
-/**
- * Returns the names in a report that no longer exist. Each line has the form `owner: name name …`. New names are
- * compatible, and HERMES_REWRITE=1 records them.
- */
-function findRemoved(report: string, lines: readonly string[]): string[] {
-  const file = new URL(report, import.meta.url);
-  if (process.env['HERMES_REWRITE']) writeFileSync(file, `${lines.toSorted().join('\n')}\n`);
-  const current = new Set(lines.flatMap(qualifyNames));
-  const recorded = readFileSync(file, 'utf8').trim().split('\n').flatMap(qualifyNames);
-  return recorded.filter((name) => !current.has(name));
-}
-
-function qualifyNames(line: string): string[] {
-  const [owner, names = ''] = line.split(': ');
-  return names.split(' ').map((name) => `${owner}: ${name}`);
-}
-
 test('the declarations match the snapshot (npx vitest run src/api.test.ts -u regenerates it)', async () => {
   await expect(readDeclarations('src/api.d.ts')).toMatchFileSnapshot('api.declarations.txt');
-});
-
-test('no command, flag, alias or choice was removed', async () => {
-  const lines = (await sourceConfig()).commands.map(({ id, flags }) => {
-    const spellings = Object.entries(flags).flatMap(([name, flag]) => [
-      ...[name, ...(flag.aliases ?? [])].map((spelling) => `--${spelling}`),
-      ...(flag.char === undefined ? [] : [`-${flag.char}`]),
-      ...(flag.type === 'boolean' && flag.allowNo ? [`--no-${name}`] : []),
-      ...(flag.type === 'option' ? (flag.options ?? []).map((value) => `--${name}=${value}`) : []),
-    ]);
-    return `${id.replaceAll(':', ' ')}: ${spellings.toSorted().join(' ')}`;
-  });
-  expect(findRemoved('api.flags.txt', lines)).toEqual([]);
-}, 60_000);
-
-test('no field of a JSON document was removed', () => {
-  const lines = readDeclarations('src/api-documents.case.d.ts')
-    .split('\n\n')
-    .flatMap((text) => {
-      const name = /^(?:interface|type) (\w+)/m.exec(text)?.[1];
-      const fields = [...new Set(text.match(/(?<=^ +(?:readonly )?)\w+(?=\??:)/gm))].toSorted();
-      return name === undefined || fields.length === 0 ? [] : `${name}: ${fields.join(' ')}`;
-    });
-  const request = `PlanRequest: ${Object.keys(PLAN_OPTIONS).toSorted().join(' ')}`;
-  expect(findRemoved('api.fields.txt', [...lines, request])).toEqual([]);
 });
 
 test('hermes/check exports the functions that record and check', () => {

@@ -33,9 +33,9 @@ export type {
 export type { Served, ServeOptions } from './kv/replicated/serve.ts';
 export { random, type Random } from './base/random.ts';
 export type { Workload, WorkloadOptions } from './runner/clients/workload.ts';
-export type { Fault, FaultKind, FaultReport, Nemesis, NemesisOptions } from './nemesis/fault.ts';
+export type { Fault, FaultKind, Nemesis } from './nemesis/fault.ts';
 export { type Connection, type ConnectOptions, connect } from './kv/replicated/connect.ts';
-export type { LogGroup, LogRecords, ReplicaLog } from './kv/server/replica-log.ts';
+export type { ReplicaLog } from './kv/server/replica-log.ts';
 export type { StateMachine } from './kv/replicated/state-machine.ts';
 export type { Client, Responses } from './cluster/target/client.ts';
 export type { NodeInfo } from './cluster/target/node-info.ts';
@@ -60,9 +60,7 @@ export {
   type SqlRows,
   type StartOptions,
   type Knobs,
-  type KnobValue,
   type TlsSettings,
-  type UrlClient,
   type UrlSettings,
 } from './cluster/target-api.ts';
 

@@ -66,7 +66,6 @@ export default class ClusterUpCommand extends ChangeCommand {
       exclusive: ['target', 'compose'],
     }),
     target: Flags.string({
-      aliases: ['system'],
       summary: 'external system to run: a name from hermes targets, or a target file',
     }),
     bin: Flags.string({ summary: 'path to your own build of the target', dependsOn: ['target'] }),

@@ -11,7 +11,7 @@ export default class MaelstromDocCommand extends HermesCommand {
     '<%= config.bin %> maelstrom doc --output notes',
   ];
   static override flags = {
-    output: Flags.string({ summary: 'output directory', default: 'doc', aliases: ['folder'] }),
+    output: Flags.string({ summary: 'output directory', default: 'doc' }),
   };
 
   async run(): Promise<object> {

@@ -21,7 +21,6 @@ export default class MaelstromShrinkCommand extends HermesCommand {
       min: 1,
     }),
     for: Flags.string({
-      aliases: ['time-limit'],
       summary: 'time budget, after which the smallest test so far is kept: 90s, 10m',
       default: '2m',
     }),

@@ -17,8 +17,8 @@ export default class RunsRemoveCommand extends HermesCommand {
     'older-than': Flags.string({ description: 'only runs older than this: 30m, 12h, 7d, 4w' }),
     keep: Flags.integer({ min: 0, description: 'keep this many of the newest matching runs' }),
     verdict: Flags.option({
-      options: ['valid', 'invalid', 'unknown', 'unchecked', 'unjudged'] as const,
-      description: 'only runs with this verdict (unjudged is a deprecated name for unchecked)',
+      options: ['valid', 'invalid', 'unknown', 'unchecked'] as const,
+      description: 'only runs with this verdict',
     })(),
     workload: Flags.string({ char: 'w', description: 'only runs of this workload' }),
     store: Flags.string({ default: 'histories', description: 'directory of recorded runs' }),

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { type CommandResult, hermes, examplePath } from '../hermes.case.ts';
 
-const ON_COUNTER = ['fuzz', '--system', examplePath('target.ts', import.meta.url)];
+const ON_COUNTER = ['fuzz', '--target', examplePath('target.ts', import.meta.url)];
 
 const fuzz = (env: Readonly<Record<string, string>>): Promise<CommandResult> =>
   hermes(

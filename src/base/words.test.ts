@@ -28,14 +28,3 @@ test('finds a term by any alias, ignoring case', () => {
   expect(wordOf('read-modify-write')?.word).toBe('RMW');
   expect(wordOf('gossip')).toBeUndefined();
 });
-
-test.each([
-  ['planted', 'self-check'],
-  ['holder-gone', 'supervisor'],
-  ['bitten', 'effective'],
-  ['gap', 'outage'],
-  ['info', 'indeterminate'],
-  ['served', 'serving'],
-])('keeps the old term %s as an alias of %s', (alias, word) => {
-  expect(wordOf(alias)?.word).toBe(word);
-});

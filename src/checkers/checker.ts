@@ -94,6 +94,3 @@ export interface Traits {
    */
   readonly reset?: boolean;
 }
-
-/** @deprecated Use `CheckerResult`. */
-export type CheckerAnswer = CheckerResult;

@@ -2,19 +2,16 @@
 import { splitAnomalyName } from './elle/models.ts';
 import { toAnomaly } from './serial/check-serial.ts';
 import { NOT_ATOMIC } from './serial/serial-events.ts';
-import { getSignature, getSignatureAmong, matchesSignature } from './signature.ts';
+import { getSignature, matchesSignature } from './signature.ts';
 import type { Anomaly, Invalid, Verdict } from './verdict.ts';
 
 /** Returns the anomalies by signature, without the differences from serial runs. */
-export function groupAnomalies(
-  { anomalies, consistency }: Invalid,
-  known: readonly string[],
-): Map<string, Anomaly[]> {
+export function groupAnomalies({ anomalies, consistency }: Invalid): Map<string, Anomaly[]> {
   // One bug in a transactional system causes cycles of many types, so only the most severe one names it.
   const types = Object.keys(consistency?.found ?? {}).map((type) => splitAnomalyName(type)[0]);
   const others = anomalies.filter(({ type }) => types.includes(splitAnomalyName(type)[0])).slice(1);
   const named = anomalies.filter((each) => each.type !== NOT_ATOMIC && !others.includes(each));
-  return Map.groupBy(named, (each) => getSignatureAmong(known, each));
+  return Map.groupBy(named, getSignature);
 }
 
 export function isKnown(signature: string, known: readonly string[]): boolean {
@@ -34,7 +31,7 @@ export function findKnownFailures(
   const differences = verdict.comparison?.differences ?? [];
   const signatures = new Set(differences.map((each) => getSignature(toAnomaly(each))));
   if (verdict.valid === false)
-    for (const signature of groupAnomalies(verdict, known).keys()) signatures.add(signature);
+    for (const signature of groupAnomalies(verdict).keys()) signatures.add(signature);
   const all = [...signatures];
   return all.length > 0 && all.every((each) => isKnown(each, known)) ? all : undefined;
 }

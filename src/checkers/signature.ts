@@ -22,21 +22,12 @@ export function matchesSignature(known: string, signature: string): boolean {
   );
 }
 
-/** Returns the anomaly's signature, or the one that earlier versions gave it if only that is among the `known` ones. */
-export function getSignatureAmong(known: readonly string[], anomaly: Anomaly): string {
-  const signature = getSignature(anomaly);
-  const form = anomaly.detail?.['formerForm'];
-  if (typeof form !== 'string' || known.includes(signature)) return signature;
-  const former = getSignature({ type: anomaly.type, form });
-  return known.includes(former) ? former : signature;
-}
-
 /** Describes a crash by its first line or exit status, followed by its message or first frame if it has one. */
 export function formatCrash(header: string, detail: string | undefined): string {
   return `${shortenBanner(header)}${detail === undefined ? '' : `${DETAIL_MARK}${detail}`}`;
 }
 
-/** A banner says only which program has crashed. The signatures of earlier versions contain all of it. */
+/** A banner says only which program has crashed. A stored signature may contain all of it. */
 function shortenBanner(text: string): string {
   return text
     .replace(/=== (\w+) BUG REPORT START.*/, '$1')
@@ -69,8 +60,7 @@ export function selectBySignature(
   signature: string | undefined,
 ): readonly Anomaly[] {
   return anomalies.filter(
-    (each) =>
-      signature === undefined || matchesSignature(signature, getSignatureAmong([signature], each)),
+    (each) => signature === undefined || matchesSignature(signature, getSignature(each)),
   );
 }
 

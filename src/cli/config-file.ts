@@ -34,17 +34,10 @@ export interface Invocation {
   readonly flags: Flags;
 }
 
-/**
- * These flags apply to a command only in its own section. At the top level, existing files mean them for the other
- * commands that have them: a `model` for the files that `check` reads, or a `for` of hours for a hunt.
- */
+/** These flags apply to a command only in its own section. At the top level, they describe the files that `check` reads. */
 const SECTION_ONLY: Readonly<Record<string, readonly string[]>> = {
   fuzz: ['checker', 'model'],
   hunt: ['checker', 'model'],
-  check: ['expect', 'check-time-limit', 'check-memory'],
-  explore: ['check-memory'],
-  shrink: ['for'],
-  'maelstrom:shrink': ['for'],
 };
 
 /** Returns the arguments that the file adds to the command line. Throws a `UserError` if the file is invalid. */
@@ -119,10 +112,7 @@ async function readConfig(file: string): Promise<Section> {
   return content;
 }
 
-/**
- * Returns the current name of a flag. A renamed flag keeps its old name as an alias, which existing config files may
- * use.
- */
+/** Translates Jepsen's name for a flag, such as `test-count`, which a file may use as the command line does. */
 function resolveAlias(name: string, flags: Flags): string {
   if (name in flags) return name;
   return Object.keys(flags).find((flag) => flags[flag]?.aliases?.includes(name)) ?? name;

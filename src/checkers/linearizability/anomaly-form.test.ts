@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { checkHistory } from '../check.ts';
 import { parseTestHistory } from '../history.case.ts';
-import { matchesSignature, selectBySignature } from '../signature.ts';
+import { matchesSignature } from '../signature.ts';
 
 test.each([
   ['cas [null,1]; cas [null,2]', 'lost update'],
@@ -92,11 +92,11 @@ test('only the signature nonlinearizable matches all of its forms', () => {
 });
 
 test.each([
-  ['write 1; write 2; read 2; read 1; read 1', [0, 0, 1, 2, 0], ['stale read', 'lost write']],
-  ['write 1; read null; read null; write 2; read 2', [0, 1, 0, 0, 1], ['lost write', 'stale read']],
-  ['write 1; write 2; read 1; read 1', [0, 0, 1, 0], ['lost write']],
-  ['write 1; write 2; read 1; read 2', [0, 0, 1, 0], ['stale read']],
-])('%s on the nodes %j also matches its signature of earlier versions', (text, nodes, forms) => {
+  ['write 1; write 2; read 2; read 1; read 1', [0, 0, 1, 2, 0], 'stale read'],
+  ['write 1; read null; read null; write 2; read 2', [0, 1, 0, 0, 1], 'lost write'],
+  ['write 1; write 2; read 1; read 1', [0, 0, 1, 0], 'lost write'],
+  ['write 1; write 2; read 1; read 2', [0, 0, 1, 0], 'stale read'],
+])('%s on the nodes %j is a %s', (text, nodes, expected) => {
   const lines = text
     .split('; ')
     .flatMap((op, i) => [`${i} invoke ${op.replace(/^read.*/, 'read')}`, `${i} ok ${op}`]);
@@ -107,9 +107,5 @@ test.each([
   }));
   const verdict = checkHistory({ ...history, events });
   const anomalies = verdict.valid === false ? verdict.anomalies : [];
-  expect(anomalies.map(({ form }) => form)).toEqual(forms.slice(0, 1));
-  for (const form of ['lost write', 'stale read'])
-    expect(selectBySignature(anomalies, `nonlinearizable: ${form}`)).toHaveLength(
-      Number(forms.includes(form)),
-    );
+  expect(anomalies.map(({ form }) => form)).toEqual([expected]);
 });

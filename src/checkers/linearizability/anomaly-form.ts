@@ -15,13 +15,10 @@ export interface Classification {
   readonly lost?: Call;
   /** The time at which that write was last observed or, if it never was, acknowledged. */
   readonly lastSeenNs?: number;
-  /** The form that earlier versions reported, if it differs. */
-  readonly formerForm?: string;
 }
 
 const LOST_UPDATE: Classification = { form: 'lost update' };
-const LOST_WRITE = 'lost write';
-const STALE_READ = 'stale read';
+const STALE_READ: Classification = { form: 'stale read' };
 
 /** Returns undefined if the evidence is unconfirmed or has none of the common forms. */
 export function classifyConflict(
@@ -43,21 +40,14 @@ export function classifyConflict(
   const missed = cited.findLast((call) => call.ret < culprit.call && precedes(task, seen, call));
   if (missed === undefined) return undefined;
   if (!isObservation(culprit)) return LOST_UPDATE;
-  return isObservation(missed) ? { form: STALE_READ } : classifyMiss(task, missed, culprit);
+  return isObservation(missed) ? STALE_READ : classifyMiss(task, missed, culprit);
 }
 
 /** One read cannot tell a lagging replica from lost data, so the other observations decide. */
 function classifyMiss(task: KeyTask, write: Call, read: Call): Classification {
-  const holds = (rule: typeof isSuperseded): boolean => rule(task, write, read);
-  const wasLost = [isSuperseded, isLaterMissingElsewhere].some(holds);
-  if (![isSuperseded, isFinallyMissing, isMissingEverywhere].some(holds))
-    return { form: STALE_READ, ...(wasLost && { formerForm: LOST_WRITE }) };
-  return {
-    form: LOST_WRITE,
-    lost: write,
-    lastSeenNs: findLastSeenNs(task, write, read),
-    ...(!wasLost && { formerForm: STALE_READ }),
-  };
+  const rules = [isSuperseded, isFinallyMissing, isMissingEverywhere];
+  if (!rules.some((rule) => rule(task, write, read))) return STALE_READ;
+  return { form: 'lost write', lost: write, lastSeenNs: findLastSeenNs(task, write, read) };
 }
 
 function findLastSeenNs(task: KeyTask, write: Call, read: Call): number {
@@ -107,20 +97,6 @@ function isMissingEverywhere({ calls, kind }: KeyTask, write: Call, read: Call):
   const stale = calls.filter((call) => call.call > since && finds(call, stateBefore(read)));
   const nodes = new Set(stale.map(({ invoke }) => invoke.node));
   return nodes.size > 1 && calls.every(({ invoke }) => nodes.has(invoke.node));
-}
-
-/** Earlier versions recognised a lost write by this rule, on which the signatures in existing `--known` files rest. */
-function isLaterMissingElsewhere(task: KeyTask, write: Call, read: Call): boolean {
-  const later = task.calls.filter(
-    (call) => call.call > read.ret && stateBefore(call) !== undefined,
-  );
-  const elsewhere = later.findLast((call) => origin(call) !== origin(read));
-  if (elsewhere === undefined) return false;
-  if (task.kind === 'register')
-    return later.every((call) => equal(stateBefore(call), stateBefore(read) as Value));
-  return [elsewhere, later.at(-1) as Call].every((call) =>
-    precedes(task, stateBefore(call) as Value, write),
-  );
 }
 
 /** Returns whether `state` is older than the state that `call` wrote or observed. */

@@ -51,7 +51,7 @@ export function buildAnomaly(
   const evidence =
     task.verdictOnly === true ? candidateEvidence : withCulprit(task, candidateEvidence);
   const invocationIndex = (row: number): number => (calls[row] as Call).invoke.index;
-  const { form, formerForm, lost, lastSeenNs } = classifyConflict(task, conflict, evidence) ?? {};
+  const { form, lost, lastSeenNs } = classifyConflict(task, conflict, evidence) ?? {};
   const loss = lost === undefined ? '' : `The acknowledged ${describeOperation(lost)} was lost. `;
   return {
     type: 'nonlinearizable',
@@ -66,7 +66,6 @@ export function buildAnomaly(
       confirmed: evidence.confirmed,
       of: calls.length,
       ...(lastSeenNs !== undefined && { lastSeenNs }),
-      ...(formerForm !== undefined && { formerForm }),
       ...(keyResult.states !== undefined && { states: keyResult.states }),
     },
   };

@@ -25,7 +25,6 @@ export const BENCH_FLAGS = {
   rmws: Flags.string({ description: 'percentage of atomic read-modify-writes' }),
   ycsb: Flags.string({ description: 'YCSB workload: a, b, c, d or f' }),
   'request-file': Flags.string({
-    aliases: ['trace'],
     description:
       'replay the requests in this file: one request per line, redis-cli MONITOR output, or a history',
   }),

@@ -80,7 +80,6 @@ export const EXPLORE_FLAGS = {
     description: 'maximum number of steps from the initial state (default for random walks: 200)',
   }),
   'check-memory': Flags.string({
-    aliases: ['memory'],
     description:
       "memory limit for states, such as 512m or 8g (default: a quarter of the machine's memory)",
   }),

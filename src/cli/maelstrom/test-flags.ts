@@ -83,7 +83,7 @@ export const TEST_FLAGS = {
   'log-net-send': Flags.boolean({ summary: 'print messages as they are sent' }),
   'log-net-recv': Flags.boolean({ summary: 'print messages as they are received' }),
   'logging-json': Flags.boolean({ summary: 'write jepsen.log as JSON lines' }),
-  // Jepsen's SSH flags are accepted for compatibility and ignored.
+  // Maelstrom accepts Jepsen's flags for remote nodes, which have no effect there either.
   'leave-db-running': Flags.boolean({ hidden: true }),
   username: Flags.string({ hidden: true }),
   password: Flags.string({ hidden: true }),

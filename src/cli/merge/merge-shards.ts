@@ -200,7 +200,7 @@ function mergeSimulated(
   const batches = parts.map(({ document }) => document).filter(isSimulated);
   if (batches.length === 0) return undefined;
   for (const { results, totals, bitten } of batches) {
-    // The shards of older versions do not count their updates, so the operations stand in for them.
+    // If a stored shard has no count of its updates, its operations stand in for them.
     const updates = Object.hasOwn(totals, 'updates') ? totals.updates : totals.operations;
     sums.takeAll({ seeds: results, totals: { ...totals, updates }, bitten });
   }

@@ -49,7 +49,7 @@ test('a trace of 953d43a deviates under older rules', async () => {
   const { valid, steps, deviations } = await replayTrace(run, store);
   expect([valid, steps]).toEqual(['unknown', 3782]);
   expect(deviations.map(({ step }) => step)).toEqual([1215, 1080, 35, 1452]);
-  const { status, stdout } = replay(run, '--trace');
+  const { status, stdout } = replay(run, '--verify-trace');
   expect(stdout).toContain('recorded under older rules');
   expect(status).toBe(2);
 }, 60_000);

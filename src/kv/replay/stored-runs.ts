@@ -40,8 +40,8 @@ export interface StoredRunSummary {
 }
 
 export interface RunFilter {
-  /** The verdict that a run must have. `unjudged` is a deprecated alias of `unchecked`. */
-  readonly verdict?: 'valid' | 'invalid' | 'unknown' | 'unchecked' | 'unjudged' | undefined;
+  /** The verdict that a run must have. */
+  readonly verdict?: 'valid' | 'invalid' | 'unknown' | 'unchecked' | undefined;
   readonly workload?: string | undefined;
 }
 
@@ -133,7 +133,7 @@ async function matchesFilter(dir: string, { verdict, workload }: RunFilter): Pro
   if (verdict === undefined) return true;
   const valid = (await readDocument<Partial<Results>>(files.results))?.valid ?? null;
   const names = { true: 'valid', false: 'invalid', unknown: 'unknown', null: 'unchecked' };
-  return names[`${valid}`] === (verdict === 'unjudged' ? 'unchecked' : verdict);
+  return names[`${valid}`] === verdict;
 }
 
 function nameWorkload(dir: string, plan: Partial<Plan> | undefined): string {

@@ -21,6 +21,7 @@ export interface Option {
   /** `--help` shows only the text before the first semicolon. */
   readonly help: string;
   readonly char?: 'D' | 'n' | 'r' | 'w';
+  /** Jepsen's names for the flag, which `help` must mention. */
   readonly aliases?: readonly string[];
   /** Another name in files and objects, but not on the command line. */
   readonly keyAlias?: string;

@@ -123,17 +123,3 @@ test('a round counts its faults and each of its failures once', () => {
   });
   expect(withoutShared(run, [failed('aborted-socket', 'a', 'b')])).toMatchObject({ failures: [] });
 });
-
-test('a known signature covers only the anomalies to which earlier versions gave it', () => {
-  const stale = 'nonlinearizable: stale read';
-  const lost = { type: 'nonlinearizable', form: 'lost write', why: '' };
-  const renamed = { ...lost, detail: { formerForm: 'stale read' } };
-  const list = (anomalies: object[], known: string[]) =>
-    classify({ valid: false, anomalies }, {}, 100, known).slice(1);
-  expect(list([renamed], [])).toEqual(['new nonlinearizable: lost write']);
-  expect(list([renamed], [stale])).toEqual([`known ${stale}`]);
-  expect(list([renamed, lost], [stale])).toEqual([
-    `known ${stale}`,
-    'new nonlinearizable: lost write',
-  ]);
-});

@@ -207,7 +207,7 @@ function listFailures(verdict: Verdict, plan: Plan, known: readonly string[]): R
   if (verdict.valid === true) return [];
   if (verdict.valid === 'unknown')
     return verdict.reason === NOT_ATOMIC ? [] : [toSuspicion(verdict, plan)];
-  return [...groupAnomalies(verdict, known)].map(([signature, [first]]): RunFailure => {
+  return [...groupAnomalies(verdict)].map(([signature, [first]]): RunFailure => {
     const { type, why } = first as Anomaly;
     const trace = findTrace(first as Anomaly);
     const steps = trace && namesFault(trace) ? formatReplayedTrace(trace) : undefined;

@@ -37,7 +37,7 @@ async function checkInPage(name: string, buffer: Buffer, flags = ''): Promise<st
 
 test('reports an invalid history as hermes check does, also when it is gzipped', async () => {
   const file = `${root}histories/examples/write-plus-one.jsonl`;
-  const argv = ['bin/run.js', 'check', file, '--json', '--no-page'];
+  const argv = ['bin/run.js', 'check', file, '--json', '--no-report'];
   let printed = '';
   try {
     execFileSync(process.execPath, argv, { cwd: root, encoding: 'utf8' });

@@ -31,12 +31,6 @@ const ENTRIES = [
   'extensions/suite/inside/terminate',
 ] as const;
 
-/** A stub at the former path of the entry point, which users' copies of an earlier `docker/compose.yaml` still use. */
-const FORMER_ENTRY: [path: string, text: string] = [
-  '/opt/hermes/src/harness/cluster/docker/inside/by-hand.js',
-  "import '../../../../cluster/docker/inside/by-hand.js';\n",
-];
-
 /** The entry points that run on remote hosts. */
 export const HOST_ENTRIES = [
   'kv/server/main',
@@ -73,7 +67,7 @@ export function programFiles(
     return [imagePath, text];
   });
   imageFiles.push(['/opt/hermes/package.json', packageText(source)]);
-  if (entryPoints === ENTRIES) imageFiles.push(FORMER_ENTRY, [AGENT_PATH, AGENT_SCRIPT]);
+  if (entryPoints === ENTRIES) imageFiles.push([AGENT_PATH, AGENT_SCRIPT]);
   imageFiles.sort(([a], [b]) => (a < b ? -1 : 1));
   const hash = createHash('sha256').update(JSON.stringify([RECIPE, extension, imageFiles]));
   return {
