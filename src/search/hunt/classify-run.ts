@@ -110,7 +110,7 @@ export function classifyRun(
   const coverage = plan.steps?.isAlone ? findCoverage(history) : undefined;
   return {
     class: verdict.valid === 'unknown' ? 'suspect' : verdict.valid ? 'passed' : 'failed',
-    failures: [...listDifferences(verdict), ...listFailures(verdict, plan, known)].map((failure) =>
+    failures: [...listDifferences(verdict), ...listFailures(verdict, plan)].map((failure) =>
       isKnown(failure.signature, known) ? { ...failure, status: 'known' } : failure,
     ),
     features: {
@@ -203,7 +203,7 @@ function listDifferences({ comparison }: Verdict): RunFailure[] {
   });
 }
 
-function listFailures(verdict: Verdict, plan: Plan, known: readonly string[]): RunFailure[] {
+function listFailures(verdict: Verdict, plan: Plan): RunFailure[] {
   if (verdict.valid === true) return [];
   if (verdict.valid === 'unknown')
     return verdict.reason === NOT_ATOMIC ? [] : [toSuspicion(verdict, plan)];
