@@ -3,7 +3,7 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { join, resolve } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import { start } from '../src/cli/start.case.ts';
+import { fuzzTestFile } from '../src/cli/start.case.ts';
 import { usePrivateStateDirectory } from '../src/cluster/lab.case.ts';
 import { portOf } from '../src/cluster/ports.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
@@ -25,15 +25,7 @@ async function run(members: string, files: Record<string, string>) {
     export default defineTest({ ${members} });`,
   );
   for (const [name, text] of Object.entries(files)) writeFileSync(join(directory, name), text);
-  const { code, stdout, stderr } = await start([
-    'fuzz',
-    file,
-    '-v',
-    '--seed',
-    '1',
-    '--store',
-    directory,
-  ]).ended;
+  const { code, stdout, stderr } = await fuzzTestFile(file);
   const [summary, output] = [stdout, stderr + stdout].map((text) => text.replaceAll(/\s+/g, ' '));
   return { code, summary, output };
 }

@@ -3,7 +3,7 @@ import { globSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
-import { start } from '../src/cli/start.case.ts';
+import { fuzzTestFile } from '../src/cli/start.case.ts';
 import { usePrivateStateDirectory } from '../src/cluster/lab.case.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 import type { Plan } from '../src/runner/plan/plan.ts';
@@ -49,15 +49,7 @@ async function run(mode: string, members: string, command = 'exec node app.cjs')
       always: { bounded: ({ ok }) => ok.length < 1000 },
       ${members} });`,
   );
-  const { code, stdout, stderr } = await start([
-    'fuzz',
-    file,
-    '-v',
-    '--seed',
-    '1',
-    '--store',
-    directory,
-  ]).ended;
+  const { code, stdout, stderr } = await fuzzTestFile(file);
   return { code, directory, summary: (stdout || stderr).replaceAll(/\s+/g, ' ') };
 }
 

@@ -1,5 +1,6 @@
 /** Starts hermes as a separate process. */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
+import { dirname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 export interface Ended {
@@ -29,6 +30,11 @@ export function start(
     child.on('close', (code) => resolve({ code, stdout, stderr }));
   });
   return { child, ended };
+}
+
+/** Runs a test file verbosely with a fixed seed, and stores the run beside the file. */
+export function fuzzTestFile(file: string): Promise<Ended> {
+  return start(['fuzz', file, '-v', '--seed', '1', '--store', dirname(file)]).ended;
 }
 
 /** Sends one SIGINT as soon as the progress of a search shows its result. With `--json`, a hunt needs `--verbose` for that. */

@@ -5,7 +5,7 @@ import { surveyEvents } from '../../../history/survey.ts';
 import { rejectMapsOfSets, withKeyPairs } from './key-forms.ts';
 import { withReadResults, withShortNames } from './known-names.ts';
 import { withoutNilPlaceholders } from './not-found.ts';
-import type { Step } from './recorded-operations.ts';
+import { AppliedSteps } from './recorded-operations.ts';
 import { choosePrefixes } from './prefixed-objects.ts';
 import { isTxnKind } from '../../../history/columnar/txns.ts';
 import { unifyForms } from '../../../history/conventions/canonical-text.ts';
@@ -52,43 +52,40 @@ export function normalizeHistory(
   }: NormalizeOptions = {},
 ): NormalizedHistory {
   const { mayBeAmbiguous, hasRareField } = surveyEvents(read.history.events);
-  const notes: string[] = [];
-  let { history, nilRead } = read;
-  const applyStep = (changed: Step | undefined): void => {
-    history = changed?.history ?? history;
-    if (changed?.note !== undefined) notes.push(changed.note);
-  };
+  const steps = new AppliedSteps(read.history);
+  let { nilRead } = read;
   const mayReinterpret = custom === undefined;
-  if (mayReinterpret) applyStep(withShortNames(history));
-  const resultStep = custom !== 'model' ? withReadResults(history) : undefined;
-  applyStep(resultStep);
-  if (mayReinterpret && independent !== 'no') applyStep(withKeyPairs(history));
+  if (mayReinterpret) steps.apply(withShortNames(steps.history));
+  const resultStep = custom !== 'model' ? withReadResults(steps.history) : undefined;
+  steps.apply(resultStep);
+  if (mayReinterpret && independent !== 'no') steps.apply(withKeyPairs(steps.history));
   const mayBeTxns =
     mayReinterpret && (model === undefined || model === 'multi-register' || isTxnKind(model));
-  applyStep(withStatementsJoined(history, mayBeTxns));
-  if (mayBeTxns) applyStep(withMapsAsTransactions(history) ?? withMicroNames(history));
+  steps.apply(withStatementsJoined(steps.history, mayBeTxns));
+  if (mayBeTxns)
+    steps.apply(withMapsAsTransactions(steps.history) ?? withMicroNames(steps.history));
   const outerKeyStep =
     mayBeTxns && independent !== 'no'
-      ? withoutOuterKeys(history, model === 'multi-register')
+      ? withoutOuterKeys(steps.history, model === 'multi-register')
       : undefined;
-  applyStep(outerKeyStep);
-  const split = separateKeys(history, {
+  steps.apply(outerKeyStep);
+  const split = separateKeys(steps.history, {
     independent: outerKeyStep ? 'no' : (independent ?? 'auto'),
     custom,
     choosePairs,
   });
-  if (mayReinterpret) rejectMapsOfSets(history);
-  if (custom !== 'checker') rejectUntimedRegisters(history, model);
+  if (mayReinterpret) rejectMapsOfSets(steps.history);
+  if (custom !== 'checker') rejectUntimedRegisters(steps.history, model);
   const placeholderStep = mayReinterpret
-    ? withoutNilPlaceholders(history, JSON.stringify(initial))
+    ? withoutNilPlaceholders(steps.history, JSON.stringify(initial))
     : undefined;
-  applyStep(placeholderStep);
+  steps.apply(placeholderStep);
   if (placeholderStep?.nilMeansAbsent === true) nilRead = 'unset';
   // Only the steps that take values from other fields can introduce a string that the reader has not examined.
   const canonical =
     mayBeAmbiguous || hasRareField || resultStep !== undefined
-      ? unifyForms(history, keepsTypes)
-      : { history, notes: [] };
+      ? unifyForms(steps.history, keepsTypes)
+      : { history: steps.history, notes: [] };
   return {
     history:
       mayReinterpret && reading !== undefined
@@ -96,6 +93,6 @@ export function normalizeHistory(
         : canonical.history,
     split,
     nilRead,
-    notes: [...notes, ...canonical.notes],
+    notes: [...steps.notes, ...canonical.notes],
   };
 }

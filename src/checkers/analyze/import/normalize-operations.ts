@@ -9,7 +9,7 @@ import type { Reading } from '../reading.ts';
 import { withDefaultChecker, withMaelstromSet } from './default-checkers.ts';
 import { chooseBatches } from './dequeued-batches.ts';
 import { withAdditions, withKnownNames } from './known-names.ts';
-import type { Step } from './recorded-operations.ts';
+import { AppliedSteps, type Step } from './recorded-operations.ts';
 
 const STRING_OPERATIONS = new Set(OPERATIONS.text);
 
@@ -18,20 +18,15 @@ export function normalizeOperations(
   job: CheckJob,
   reading: Reading,
 ): { readonly history: History; readonly notes: readonly string[] } {
-  const notes: string[] = [];
-  let history = recorded;
-  const apply = (step: Step | undefined): void => {
-    history = step?.history ?? history;
-    if (step?.note !== undefined) notes.push(step.note);
-  };
-  apply(standardizeNames(history, job.model));
-  apply(withAdditions(history, job.model));
-  apply(withDefaultChecker(history, job));
-  apply(withMaelstromSet(history, job));
-  history = chooseBatches(history, job, reading);
+  const steps = new AppliedSteps(recorded);
+  steps.apply(standardizeNames(steps.history, job.model));
+  steps.apply(withAdditions(steps.history, job.model));
+  steps.apply(withDefaultChecker(steps.history, job));
+  steps.apply(withMaelstromSet(steps.history, job));
+  steps.history = chooseBatches(steps.history, job, reading);
   // The choice of the checker depends on how the empty dequeues were recorded, so they are converted last.
-  apply(withEmptyDequeues(history));
-  return { history, notes };
+  steps.apply(withEmptyDequeues(steps.history));
+  return steps;
 }
 
 /** Returns whether the operations already have the names and forms that the models use. */

@@ -23,6 +23,22 @@ export interface Step {
   readonly note?: string | undefined;
 }
 
+/** Applies the steps of an import one after another, and collects their notes. */
+export class AppliedSteps {
+  history: History;
+  readonly notes: string[] = [];
+
+  constructor(history: History) {
+    this.history = history;
+  }
+
+  /** A step that finds nothing to change returns undefined. */
+  apply(step: Step | undefined): void {
+    this.history = step?.history ?? this.history;
+    if (step?.note !== undefined) this.notes.push(step.note);
+  }
+}
+
 export function listOperations(history: History): Operation[] {
   const names = new Map([...surveyEvents(history.events).names].map((f) => [f, canonicalName(f)]));
   const operations: Operation[] = [];
