@@ -3,6 +3,9 @@
  * acknowledged or a read returns it. It is stable if the last read to include it began after every read that omits it.
  * A known element is lost if a read that omits it began after all reads that include it. The read that began last
  * therefore decides.
+ *
+ * The `set-full` of `hermes check` cannot give Maelstrom's verdict. It also rejects an element that only one client's final
+ * read lacks, that occurs twice, or whose add failed or had not begun, all of which Maelstrom accepts.
  */
 import { quantile } from '../../base/quantile.ts';
 import { jsonKey } from '../../cluster/wire/node-protocol/json.ts';
