@@ -61,20 +61,23 @@ export const DEFINED_ELSEWHERE: Readonly<Record<string, Readonly<Record<string, 
   fuzz: {
     '[Compose](../guides/compose.md)': 'setup allow-outbound group aim spare failover',
     '[Exact replay](../guides/exact.md)': 'exact guest-file',
-    '[Faults](faults.md)': 'nemesis nemesis-after adaptive upgrade-to',
+    '[Faults](faults.md)': 'nemesis nemesis-after nemesis-interval adaptive upgrade-to',
     '[Kubernetes](../guides/kubernetes.md)':
       'kubernetes context namespace selector agent-image yes',
     '[Regions](../store/regions.md)': 'regions',
     '[Remote hosts](../guides/hosts.md)': 'hosts',
-    '[Runs](runs.md)': 'runtime max-outage log-pattern panic-pattern skip-initial-check',
+    '[Runs](runs.md)':
+      'runtime max-outage log-pattern panic-pattern skip-initial-check allow-missing-faults',
+    '[Targets](targets.md)': 'bin image arg allow-store-wide',
+    '[URLs](urls.md)': 'ca cert tls-key',
     '[Using hermes in your project](../guides/project.md)': 'shard',
-    '[Workloads](workloads.md)': 'workload races',
+    '[Workloads](workloads.md)': 'workload races value-size checker model',
   },
   hunt: { '[Hunting for bugs](../guides/hunt.md)': 'shard jobs known' },
   check: {
     '[Checkers](checkers.md)':
-      'model checker require-proof total-amount allow-negative-balances lossy-dequeues',
-    '[History formats](histories.md)': 'init independent map assume nil-read timed-out',
+      'model checker require-proof total-amount allow-negative-balances lossy-dequeues allow-duplicates',
+    '[History formats](histories.md)': 'init independent map assume nil-read timed-out join',
   },
   bench: { '[Benchmarks](../store/bench.md)': 'request-file figures cpus' },
   convert: { '[History formats](histories.md)': 'map assume' },

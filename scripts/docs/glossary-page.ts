@@ -6,20 +6,22 @@ import { type Word, WORDS } from '../../src/base/words.ts';
 export const DEFINED_ELSEWHERE: Readonly<Record<string, string>> = {
   '[Benchmarks](../store/bench.md)': 'closed loop, latency, open loop, percentile',
   '[Checkers](checkers.md)':
-    'bank, chain, checker, divergent, duplicate, elle, evidence, frontier, G-monotonic, greedy, invalid, kafka, linearizable-updates, model, monotonic, no-serial-order, not-serializable, phantom-row, property, read-committed-biswas, register, self-check, session, set-full, stale read, stats, valid, watch, watch-log, weak, wgl, zones',
-  '[Concepts](../guides/concepts.md)': 'anomaly, inconclusive, linearizable, signature, wasted',
+    'bank, bounds, chain, checker, divergent, duplicate, elle, evidence, frontier, G-monotonic, greedy, invalid, kafka, linearizable-updates, model, monotonic, no-serial-order, not-serializable, phantom-row, property, read-committed-biswas, register, self-check, session, set-full, stale read, stats, valid, watch, watch-log, weak, wgl, zones',
+  '[Concepts](../guides/concepts.md)':
+    'anomaly, inconclusive, linearizable, schedule, signature, wasted',
   '[Compose](../guides/compose.md)': 'Compose',
   '[Faults](faults.md)':
-    'bridge, clock, corrupt, delete, disconnect, disk, effective, handover, heal, kill, link, loss, member, messages, nemesis, partition, pause, power, restart, rollout, shape, throttle, upgrade',
+    'bridge, clock, corrupt, delete, disconnect, disk, effective, episode, handover, heal, kill, link, loss, member, messages, nemesis, partition, pause, power, restart, rollout, shape, throttle, upgrade',
   '[The Hermes protocol](../store/protocol.md)':
     'ACK, coordinator, epoch, incarnation, INV, invariant, lease, RMW, serving, timestamp, VAL, view',
   '[History formats](histories.md)':
     'add, append, cas, fail, getset, history, indeterminate, ok, process',
+  '[Hunting for bugs](../guides/hunt.md)': 'round, suspect',
   '[Recipes](../guides/recipes.md)': 'recipe',
   '[Injectable bugs](../store/bugs.md)': 'bug',
   '[Kubernetes](../guides/kubernetes.md)': 'Kubernetes',
   '[Protocols](../store/protocols.md)': 'protocol',
-  '[Running replicas manually](../store/replica.md)': 'RESP',
+  '[Running replicas manually](../store/replica.md)': 'NOTMEMBER, RESP',
   '[Runs](runs.md)':
     'crash, log-pattern, netns, obligation, outage, output, panic, runtime, updates',
   '[Using hermes in your project](../guides/project.md)': 'shard',
@@ -37,25 +39,45 @@ export const DEFINED_ELSEWHERE: Readonly<Record<string, string>> = {
   '[Workloads](workloads.md)': 'damaged-value, mutex, workload',
 };
 
+/** The lines with these labels are easy to misread. The others explain themselves, or another page does. */
+const EXPLAINED_LABELS: readonly (keyof typeof LABELS)[] = [
+  'also refuted',
+  'by chance',
+  'detected',
+  'effects',
+  'errors',
+  'faults near',
+  'not refuted',
+  'resembles',
+  'weakest',
+];
+
 const INTRODUCTION = `# Glossary
 
 <!-- npm run docs generates this page from src/base/words.ts and src/base/labels.ts. -->
 
-\`hermes help TERM\` explains every term on this page with an example, including [those that other pages define](#other-terms).
-It also explains [the labels of the summaries](#labels).`;
+\`hermes help TERM\` explains every term on this page with an example, including [those that other pages define](#other-terms).`;
+
+const LABELS_INTRODUCTION = `## Labels
+
+\`hermes help LABEL\` explains the label of any line of a summary. These lines are easy to misread:`;
 
 export function glossaryPage(): string {
   const indexed = new Set(Object.values(DEFINED_ELSEWHERE).flatMap((terms) => terms.split(', ')));
   const entries = WORDS.filter(({ word }) => !indexed.has(word)).map(renderEntry);
   const index = Object.entries(DEFINED_ELSEWHERE).map(([link, terms]) => `- ${link}: ${terms}`);
-  const sections = [...entries, '## Other terms', index.join('\n'), '## Labels', renderLabels()];
+  const sections = [
+    ...entries,
+    '## Other terms',
+    index.join('\n'),
+    LABELS_INTRODUCTION,
+    renderLabels(),
+  ];
   return `${[INTRODUCTION, ...sections].join('\n\n')}\n`;
 }
 
 function renderLabels(): string {
-  const rows = Object.entries(LABELS)
-    .toSorted(([a], [b]) => a.localeCompare(b, 'en'))
-    .map(([label, explanation]) => `| \`${label}\` | ${explanation} |`);
+  const rows = EXPLAINED_LABELS.map((label) => `| \`${label}\` | ${LABELS[label]} |`);
   return ['| Label | The line shows |', '| --- | --- |', ...rows].join('\n');
 }
 
