@@ -10,8 +10,8 @@ const INTRODUCTION = `# Injectable bugs
 Each bug disables one rule of a protocol in the built-in store. Every command that runs replicas accepts \`--bug\` with a bug's
 number or name, and \`hermes fuzz --bug\` also selects the workload and faults that the bug needs, unless you override them.
 
-\`hermes bugs\` describes the mistake behind each bug, its anomaly and its smallest known example. In this index, a linked
-number leads to a shrunk run.`;
+\`hermes bugs\` lists them, with the mistake behind each, its anomaly and its smallest known example. Many bugs of Hermes also have
+[a shrunk run](../../src/kv/sim/found).`;
 
 const METHODS = [
   ['explore', '`hermes explore`'],
@@ -25,33 +25,20 @@ const DETECTION = `## Detection
 \`npm run bugs\` tries each method within a time limit, and [bugs.json](../bugs.json) records every attempt with its effort and the
 hardware. \`hermes bugs\` explains why a method cannot find a bug.`;
 
-/** Returns the page of injectable bugs as Markdown. The links in `examples` must be relative to `docs/`. */
+/** Returns the page of injectable bugs as Markdown. */
 export function renderBugTable(
   bugs: readonly ListedBug[],
   results: DetectionResults,
   examples: BugExamples,
 ): string {
-  const rows = Array.from(
-    Map.groupBy(bugs, ({ protocol }) => protocol),
-    ([protocol, group]) => [
-      `\`${protocol}\``,
-      group.map((bug) => nameBug(bug, examples)).join(', '),
-    ],
-  );
   const counts = METHODS.map(([method, text]) => [text, countDetected(bugs, results, method)]);
   const blocks = [
     INTRODUCTION,
     describeTraces(bugs, examples),
-    table(['Protocol', 'Bugs'], rows).join('\n'),
     DETECTION,
     table(['Method', `Bugs found, of ${bugs.length}`], counts).join('\n'),
   ];
   return `${blocks.join('\n\n')}\n`;
-}
-
-function nameBug({ id, name }: ListedBug, examples: BugExamples): string {
-  const path = /\]\((.*)\)/.exec(examples[id]?.join(' ') ?? '')?.[1];
-  return `${path === undefined ? id : `[${id}](../${path})`} \`${name}\``;
 }
 
 function describeTraces(bugs: readonly ListedBug[], examples: BugExamples): string {
