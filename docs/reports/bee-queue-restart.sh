@@ -1,5 +1,6 @@
 #!/bin/sh
-# Bee-Queue rejects every job after Redis has restarted. See bee-queue-restart.md.
+# Bee-Queue rejects every job after Redis has restarted. A queue loads its Lua scripts only when it is created, and Redis
+# does not persist them, so restart the application after Redis. See https://github.com/bee-queue/bee-queue/issues/489.
 #
 #     sh bee-queue-restart.sh [VERSION]
 #

@@ -1,5 +1,9 @@
 #!/bin/sh
-# A Celery worker that is killed while it fetches a task from Redis loses the task. See celery-lost-task.md.
+# A Celery worker that is killed while it fetches a task from Redis loses the task.
+# Kombu 5.6.2 removes a message with BRPOP, and records it as unacknowledged only in a second request, so neither
+# task_acks_late nor the persistence of Redis helps. See https://github.com/celery/celery/issues/4354 and 7950.
+#
+# A worker looks for expired messages only every 100 s, so a test of Celery needs a `settle` of about three minutes.
 #
 #     sh celery-lost-task.sh
 #

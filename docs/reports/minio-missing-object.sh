@@ -1,6 +1,9 @@
 #!/bin/sh
 # Without a read quorum, MinIO responds that an acknowledged object does not exist, instead of that it is unavailable.
-# It needs minio, curl 7.75 or later, and Linux with user namespaces. See minio-missing-object.md.
+# It needs minio, curl 7.75 or later, and Linux with user namespaces.
+#
+# No data is lost. The probable cause is that getObjectFileInfo turns a missing quorum into errFileNotFound, which contradicts
+# the documented read-after-write consistency. See https://github.com/minio/minio/issues/21603.
 set -eu
 # In a container, MinIO rejects peers on 127.0.0.1, so the servers get another address in a private network namespace.
 [ "${1-}" = inside ] || exec unshare --map-root-user --net sh "$0" inside

@@ -1,5 +1,10 @@
 #!/bin/bash
-# Successive direct gets on one connection can return an older revision after a newer one. See nats-direct-get.md.
+# Successive direct gets on one connection can return an older revision after a newer one. Each replica responds from its own
+# state, although https://docs.nats.io/nats-concepts/jetstream/key-value-store guarantees monotonic reads. A client can
+# discard a response with a lower revision than it has seen. hermes shows the anomaly with these flags:
+#
+#     --target nats --mode direct --workload register --keys 1 --ops 4000 --nemesis none
+#
 # It needs nats-server, and works in a new directory, on ports 24141 to 24143 and 24151 to 24153.
 set -eu
 dir=$(mktemp -d)

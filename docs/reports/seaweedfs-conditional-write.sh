@@ -1,6 +1,9 @@
 #!/bin/sh
 # SeaweedFS before 4.18 evaluates the condition of a PUT before it receives the body, so two exclusive PUTs succeed.
-# It needs weed and curl 7.71 or later, and uses weed's default ports on 127.0.0.1. See seaweedfs-conditional-write.md.
+# It needs weed and curl 7.71 or later, and uses weed's default ports on 127.0.0.1.
+#
+# hermes may report this bug at the later read that reveals which PUT came last, although that read is not stale.
+# See https://github.com/seaweedfs/seaweedfs/issues/8800.
 set -eu
 dir=$(mktemp -d)
 cd "$dir"
