@@ -7,8 +7,7 @@ export const DEFINED_ELSEWHERE: Readonly<Record<string, string>> = {
   '[Benchmarks](../store/bench.md)': 'closed loop, latency, open loop, percentile',
   '[Checkers](checkers.md)':
     'bank, bounds, chain, checker, divergent, duplicate, elle, evidence, frontier, G-monotonic, greedy, invalid, kafka, linearizable-updates, model, monotonic, no-serial-order, not-serializable, phantom-row, property, read-committed-biswas, register, self-check, session, set-full, stale read, stats, valid, watch, watch-log, weak, wgl, zones',
-  '[Concepts](../guides/concepts.md)':
-    'anomaly, inconclusive, linearizable, schedule, signature, wasted',
+  '[Concepts](../guides/concepts.md)': 'anomaly, linearizable, schedule',
   '[Compose](../guides/compose.md)': 'Compose',
   '[Faults](faults.md)':
     'bridge, clock, corrupt, delete, disconnect, disk, effective, episode, handover, heal, kill, link, loss, member, messages, nemesis, partition, pause, power, restart, rollout, shape, throttle, upgrade',
@@ -16,8 +15,8 @@ export const DEFINED_ELSEWHERE: Readonly<Record<string, string>> = {
     'ACK, coordinator, epoch, incarnation, INV, invariant, lease, RMW, serving, timestamp, VAL, view',
   '[History formats](histories.md)':
     'add, append, cas, fail, getset, history, indeterminate, ok, process',
-  '[Hunting for bugs](../guides/hunt.md)': 'round, suspect',
-  '[Recipes](../guides/recipes.md)': 'recipe',
+  '[Hunting for bugs](../guides/hunt.md)': 'round, signature, suspect, wasted',
+  '[Recipes](../guides/recipes.md)': 'inconclusive, recipe',
   '[Injectable bugs](../store/bugs.md)': 'bug',
   '[Kubernetes](../guides/kubernetes.md)': 'Kubernetes',
   '[Protocols](../store/protocols.md)': 'protocol',
