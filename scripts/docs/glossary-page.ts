@@ -10,7 +10,7 @@ export const DEFINED_ELSEWHERE: Readonly<Record<string, string>> = {
   '[Concepts](../guides/concepts.md)': 'anomaly, linearizable, schedule',
   '[Compose](../guides/compose.md)': 'Compose',
   '[Faults](faults.md)':
-    'bridge, clock, corrupt, delete, disconnect, disk, effective, episode, handover, heal, kill, link, loss, member, messages, nemesis, partition, pause, power, restart, rollout, shape, throttle, upgrade',
+    'bridge, clock, corrupt, delete, disconnect, disk, effective, episode, handover, heal, kill, link, loss, member, messages, nemesis, partition, pause, power, restart, rollout, shape, sweep, throttle, upgrade',
   '[The Hermes protocol](../store/protocol.md)':
     'ACK, coordinator, epoch, incarnation, INV, invariant, lease, RMW, serving, timestamp, VAL, view',
   '[History formats](histories.md)':
