@@ -192,7 +192,7 @@ export interface NodeStatus {
   readonly vote?: 'yes' | 'none' | 'lost';
   /**
    * The progress of a state transfer: the number of keys copied so far and the total at the source. `progress` has no
-   * unit, and also grows while no keys arrive, such as while the source sorts them. Older builds omit it.
+   * unit, and also grows while no keys arrive, such as while the source sorts them.
    */
   readonly transfer?: { readonly keys: number; readonly of: number; readonly progress?: number };
   /** The number of keys in each protocol state (`V`, `I`, `W`, …) and in total. */

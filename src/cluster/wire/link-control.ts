@@ -3,8 +3,7 @@
  * cluster's secret, and PING and PONG show that the link is alive.
  *
  * The connecting side speaks first: HELLO →, ← HELLO, AUTH →, ← AUTH. The proof is an HMAC over `proofInput`. The
- * caller computes it, because this module does no cryptography. If both nonces begin with `INTRO_MARK`, each side then
- * sends an INTRO.
+ * caller computes it, because this module does no cryptography. Each side then sends an INTRO.
  */
 import { Reader, Writer } from '../../base/bytes.ts';
 import type { NodeRef } from '../../base/operation.ts';
@@ -24,7 +23,7 @@ export interface Hello {
 export const NONCE_BYTES = 16;
 export const PROOF_BYTES = 32;
 
-/** A node announces in its nonce that it sends an INTRO, because older builds reject any further field of HELLO. */
+/** A nonce begins with this to announce that the sender's handshake has an INTRO. A peer without it is rejected. */
 export const INTRO_MARK: Uint8Array = Uint8Array.from('intro1', (char) => char.charCodeAt(0));
 
 /** The version of the link protocol. Peers with a different version are rejected. */

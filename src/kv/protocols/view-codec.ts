@@ -39,8 +39,8 @@ const VIEW_FIELDS = struct<Omit<View, 'evicted'>>({
 });
 
 /**
- * Encodes a view. Reading fails if it lists more nodes than a cluster can have. Older builds reject unknown fields, but
- * ignore the generation of a non-member, so an evicted id is encoded as one with generation 0.
+ * Encodes a view. Reading fails if it lists more nodes than a cluster can have. An evicted id is encoded as a
+ * non-member with generation 0.
  */
 export const VIEW: Codec<View> = {
   write(w, view) {

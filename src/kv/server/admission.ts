@@ -1,6 +1,5 @@
 /**
- * Decides which authenticated peers belong to this replica's cluster, and remembers them. A peer of an earlier release
- * sends no introduction, and is admitted.
+ * Decides which authenticated peers belong to this replica's cluster, and remembers them.
  *
  * A directory that its peers have not accepted yet may have been started wrongly, so its clients wait at the gate until
  * the running peers have had time to connect.
@@ -34,9 +33,6 @@ export interface AdmissionHost {
   onRejected(error: UserError): void;
 }
 
-/** Stands for the directory of a peer that has sent no introduction, until it sends one. */
-const UNKNOWN_DIRECTORY: Directory = { id: 'unknown', origin: 'empty' };
-
 export class Admission {
   readonly #options: HostOptions;
   readonly #host: AdmissionHost;
@@ -64,7 +60,7 @@ export class Admission {
     return stored ?? listFlaggedMembers(this.#options);
   }
 
-  /** An old log in which no other node appears may still be that of a leader whose followers never took a request. */
+  /** A log in which no other node appears may still be that of a leader whose followers never took a request. */
   get isAssumedAlone(): boolean {
     return this.#record.initialMembers === undefined && this.#members?.join() === this.#name;
   }
@@ -139,16 +135,16 @@ export class Admission {
   }
 
   /** Returns the reason for rejecting a peer, or undefined to admit it. */
-  admit(self: NodeRef, peer: NodeRef, introduction: string | undefined): string | undefined {
+  admit(self: NodeRef, peer: NodeRef, introduction: string): string | undefined {
     const name = nodeName(peer.id);
-    const remote = introduction === undefined ? undefined : parseClusterRecord(introduction);
-    if (introduction !== undefined && remote === undefined) return 'invalid introduction';
+    const remote = parseClusterRecord(introduction);
+    if (remote === undefined) return 'invalid introduction';
     const isConfirmed =
-      this.#members !== undefined && remote?.initialMembers?.join() === this.#members.join();
+      this.#members !== undefined && remote.initialMembers?.join() === this.#members.join();
     if (this.isAssumedAlone && !isConfirmed)
       return this.#stop(createNotAloneError(this.#options, `a connection from ${name} shows`));
     const local = { ...this.#buildIntroduction(name), node: self };
-    const conflict = remote && findConflict(local, { ...remote, node: peer });
+    const conflict = findConflict(local, { ...remote, node: peer });
     if (conflict !== undefined) return this.#reject(conflict);
     this.#hasAdmitted = true;
     if (isConfirmed && this.#record.initialMembers === undefined)
@@ -173,13 +169,12 @@ export class Admission {
   }
 
   /** The first directory of a peer is kept, because a replica may return to it after a start in an empty one. */
-  #remember(name: NodeName, introduction: Introduction | undefined): void {
+  #remember(name: NodeName, { directory, isEstablished }: Introduction): void {
     const { directory: own, peers } = this.#record;
-    const directory = introduction?.directory ?? UNKNOWN_DIRECTORY;
     const known = peers[name];
     if (known !== undefined && (known.origin !== 'empty' || directory.origin === 'empty')) return;
     // A replica that came later may meet a duplicate first, and must not reject the original on that basis.
-    const isDoubtful = directory.origin === 'bootstrap' && introduction?.isEstablished !== true;
+    const isDoubtful = directory.origin === 'bootstrap' && isEstablished !== true;
     if (own.origin !== 'empty' || !isDoubtful)
       void this.#update({ peers: { ...peers, [name]: directory } });
   }

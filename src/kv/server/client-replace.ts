@@ -1,6 +1,6 @@
 /**
- * Lets `SET key value XX` replace a collection. The replicated command rejects one, and must keep doing so to agree with
- * replicas of earlier releases. The collection is therefore read and replaced by a compare-and-set.
+ * Lets `SET key value XX` replace a collection. The replicated command rejects one, and must keep doing so, because a stored
+ * log must replay to the same state. The collection is therefore read and replaced by a compare-and-set.
  */
 import type { Bytes, Command, Result } from '../../base/operation.ts';
 import { failure } from '../protocols/results.ts';

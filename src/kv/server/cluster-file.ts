@@ -1,6 +1,6 @@
 /**
  * `DATA/cluster` holds what a replica must not take from its flags or its peers again: the initial members, the identity
- * of the directory, and the identities of the peers' directories. Earlier releases neither write nor read this file.
+ * of the directory, and the identities of the peers' directories.
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -16,14 +16,14 @@ const ORIGINS = ['bootstrap', 'empty', 'upgrade'] as const;
 /** The identity of a data directory. */
 export interface Directory {
   readonly id: string;
-  /** Whether its first start had `--bootstrap`, was an empty one without that flag, or ran an earlier release. */
+  /** Whether its first start had `--bootstrap`, was an empty one without that flag, or found data without this file. */
   readonly origin: (typeof ORIGINS)[number];
 }
 
 /** The content of the file. A replica introduces itself with the same document, reduced to the entry of that peer. */
 export interface ClusterRecord {
   readonly directory: Directory;
-  /** It is absent until a directory of an earlier release has adopted them. */
+  /** It is absent until a directory of the origin `upgrade` has adopted them. */
   readonly initialMembers?: readonly NodeName[] | undefined;
   readonly peers: Readonly<Partial<Record<NodeName, Directory | undefined>>>;
 }

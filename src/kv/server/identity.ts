@@ -51,8 +51,8 @@ export interface Owner {
 
 /** The latest format version of a data directory. In format 2, the log of Hermes and CRAQ also holds the data. */
 const FORMAT = 2;
-/** The protocol and format that are assumed for data directories from early versions, which did not record them. */
-const LEGACY_DEFAULTS = { protocol: 'hermes', format: 1 };
+/** The protocol and the format of a data directory that does not record them. */
+const DEFAULTS = { protocol: 'hermes', format: 1 };
 
 /** The incarnation of a first boot. Until its first record is durable, the file holds `UNFINISHED_BOOT` instead. */
 export const FIRST_INCARNATION = 1;
@@ -115,14 +115,8 @@ async function readIncarnation(dir: string, owner: Owner): Promise<number | unde
     throw error;
   });
   if (text === undefined) return undefined;
-  const [
-    ,
-    number,
-    name,
-    cluster,
-    protocol = LEGACY_DEFAULTS.protocol,
-    format = LEGACY_DEFAULTS.format,
-  ] = /^(\d{1,15}) (n\d+) ([!-~]+)(?: ([a-z][a-z0-9-]*)\/(\d{1,9}))?\n$/.exec(text) ?? [];
+  const [, number, name, cluster, protocol = DEFAULTS.protocol, format = DEFAULTS.format] =
+    /^(\d{1,15}) (n\d+) ([!-~]+)(?: ([a-z][a-z0-9-]*)\/(\d{1,9}))?\n$/.exec(text) ?? [];
   if (number === undefined)
     throw new CorruptFileError(`${path} does not contain a valid incarnation`);
   if (name !== nodeName(owner.id))

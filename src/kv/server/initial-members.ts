@@ -65,7 +65,7 @@ function suggestFlags(flags: MemberFlags, initial: readonly NodeId[], flag: stri
     : `${fix}, or add ${acceptors} if the membership has changed since.`;
 }
 
-/** What a directory of an earlier release, which did not store the initial members, may assume about them. */
+/** The initial members that a directory assumes if it has data but does not record them. */
 export interface Assumption {
   /** The members to present to the peers. They are undefined if the flags reveal nothing about them. */
   readonly members: readonly NodeId[] | undefined;
@@ -76,7 +76,7 @@ export interface Assumption {
 /** Throws a `UserError` if the flags would let a member of a larger cluster form a majority by itself. */
 export function assumeInitialMembers(flags: MemberFlags, evidence: MemberEvidence): Assumption {
   if (evidence.initial !== undefined) return { members: evidence.initial, isCertain: true };
-  // The log then determines the quorums, and earlier releases accepted flags that named any later members.
+  // The log then determines the quorums, and the flags may name any later members.
   if (evidence.current !== undefined) return { members: undefined, isCertain: false };
   const members = listFlaggedMembers(flags);
   const isAlone = members.every((id) => id === flags.self.id);

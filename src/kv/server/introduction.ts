@@ -75,7 +75,7 @@ function hasOwnCluster({ isEstablished, initialMembers = [] }: LinkEnd): boolean
   return isEstablished === true && initialMembers.length > 1;
 }
 
-/** Reports whether an earlier release wrote one directory, and the other was bootstrapped without ever meeting it. */
+/** Reports whether one directory had data before it had an identity, and the other was bootstrapped without ever meeting it. */
 function predates(old: LinkEnd, other: LinkEnd): boolean {
   const haveMet = findKnown(old, other) !== undefined || findKnown(other, old) !== undefined;
   return old.directory.origin === 'upgrade' && other.directory.origin === 'bootstrap' && !haveMet;

@@ -50,8 +50,8 @@ export interface ConnectionEvents {
   hello(connection: PeerConnection, from: NodeRef): Rejection | undefined;
   /** Returns the text of the INTRO for an authenticated peer. */
   introduce(to: NodeRef): string;
-  /** Handles an authenticated peer, and its INTRO unless its build sends none. Returns the reason for rejecting it. */
-  admit(from: NodeRef, introduction: string | undefined): string | undefined;
+  /** Handles the INTRO of an authenticated peer. Returns the reason for rejecting it. */
+  admit(from: NodeRef, introduction: string): string | undefined;
   /** Called when the handshake is complete. */
   up(connection: PeerConnection): void;
   /** Delivers a protocol message. Returns false if it cannot be decoded. */
@@ -75,7 +75,7 @@ export interface Rejection {
 const HANDSHAKE_BYTES = 1024;
 /** The maximum size of a send buffer that is kept for reuse. */
 const MAX_RETAINED_BUFFER_BYTES = 1024 * 1024;
-/** A node announces that it accepts fragments by adding this to the time in its PINGs, which older builds merely echo. */
+/** The link protocol adds this to the time in a PING to announce that the sender accepts fragments. */
 const ACCEPTS_FRAGMENTS = 2 ** 52;
 
 export class PeerConnection {
@@ -161,7 +161,6 @@ export class PeerConnection {
       this.#out.copy(frames, 0, length);
       return true;
     }
-    if (length > MAX_FRAME_BYTES && !this.#queue.canFragment) return false;
     return this.#queue.push(new Uint8Array(frames.buffer, frames.byteOffset, length));
   }
 
@@ -249,12 +248,15 @@ export class PeerConnection {
     // The settings are compared last, so that they are authenticated and both sides report a difference.
     if (hello.settings !== this.#localHello.settings)
       return this.#fail(describeMismatch(this.#localHello, hello));
-    if (!INTRO_MARK.every((byte, i) => hello.nonce[i] === byte)) return this.#admit(undefined);
+    if (!INTRO_MARK.every((byte, i) => hello.nonce[i] === byte))
+      return this.#fail(
+        `${nodeName(hello.from.id)} runs a build that is too old to link with this one; upgrade all replicas to the build ab916fc2 first`,
+      );
     this.#state = 'intro';
     this.send(introFrame(this.#events.introduce(hello.from)));
   }
 
-  #admit(introduction: string | undefined): void {
+  #admit(introduction: string): void {
     const hello = this.#remoteHello as Hello;
     const problem = this.#events.admit(hello.from, introduction);
     if (problem !== undefined) return this.#fail(problem);
@@ -276,10 +278,8 @@ export class PeerConnection {
     const stamp =
       kind === LINK_KIND.ping || kind === LINK_KIND.pong ? readPing(bytes, start, end) : undefined;
     if (stamp === undefined) return this.#fail(`invalid frame of kind ${kind}`);
-    if (kind === LINK_KIND.ping) {
-      this.#queue.canFragment ||= stamp >= ACCEPTS_FRAGMENTS;
-      this.#out.raw(pongFrame(stamp));
-    } else {
+    if (kind === LINK_KIND.ping) this.#out.raw(pongFrame(stamp));
+    else {
       this.roundTripUs = Math.max(0, readStamp() - stamp);
       this.#queue.onPong(stamp, readStamp());
     }

@@ -210,7 +210,7 @@ test('accepts a dialler with a higher id even if it was not configured', async (
   expect(links.counters.connectionsRefused).toBe(3);
 });
 
-test('links with a build that sends no introduction', async () => {
+test('rejects a build that sends no introduction, and logs the remedy', async () => {
   const socket = dial();
   const hello = { cluster: 'c', from: { id: 1, inc: 5 }, nonce: Buffer.alloc(NONCE_BYTES) };
   const kinds: number[] = [];
@@ -221,8 +221,11 @@ test('links with a build that sends no introduction', async () => {
     socket.write(authFrame(createHmac('sha256', SECRET).update(input).digest()));
   });
   socket.on('data', (chunk: Buffer) => reader.push(chunk)).write(helloFrame(hello));
-  await eventually(async () => kinds.length >= 3);
-  expect(kinds.slice(0, 3)).toEqual([LINK_KIND.hello, LINK_KIND.auth, LINK_KIND.ping]);
+  await once(socket, 'close');
+  await eventually(async () => lines.length > 0);
+  expect(lines.join()).toMatch(/n2 runs a build that is too old.*upgrade all replicas to/);
+  expect(kinds).not.toContain(LINK_KIND.intro);
+  expect(links.up()).toEqual([]);
 });
 
 test('re-establishes all links after a new incarnation starts', async () => {

@@ -9,7 +9,6 @@ const TICK_US = 100_000;
 
 function createQueue(...sizes: number[]): SendQueue {
   const queue = new SendQueue();
-  queue.canFragment = true;
   for (const size of sizes) queue.push(new Uint8Array(size));
   return queue;
 }
@@ -69,14 +68,6 @@ test.each([
   const w = new Writer();
   queue.drain(w);
   expect(Buffer.from(w.view()).includes('beat')).toBe(overtakes);
-});
-
-test('a peer of an older build receives whole messages', () => {
-  const queue = createQueue(1e6);
-  queue.canFragment = false;
-  const w = new Writer();
-  queue.drain(w);
-  expect(w.length).toBe(1e6);
 });
 
 test('exactly the messages that lose no fragment are reassembled', () => {

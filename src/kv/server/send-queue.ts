@@ -31,8 +31,6 @@ interface Mark {
 }
 
 export class SendQueue {
-  /** Whether the peer can reassemble fragments, which older builds cannot. */
-  canFragment = false;
   readonly #messages: QueuedMessage[] = [];
   #lastId = 0;
   #headAtTick: QueuedMessage | undefined;
@@ -104,8 +102,7 @@ export class SendQueue {
       const message = this.#messages[completed] as QueuedMessage;
       const { id, frames, sentBytes } = message;
       let { length } = frames;
-      if (this.canFragment && length > FRAGMENT_BYTES)
-        length = writeFragment(w, id, frames, sentBytes);
+      if (length > FRAGMENT_BYTES) length = writeFragment(w, id, frames, sentBytes);
       else w.raw(frames);
       this.#sentBytes += length;
       message.sentBytes += length;

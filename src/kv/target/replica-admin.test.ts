@@ -151,9 +151,3 @@ test('a session at a wrong replica reports it, stays disconnected, and connects 
   session.close();
   expect(fake.asked.filter((text) => !text.startsWith('HERMES '))).toHaveLength(1);
 });
-
-test('repeats a fault command without its token for the replica of an earlier build', async () => {
-  const { fake, node } = await at(IDENTITY);
-  expect(await FAULTS.undo(node, { kind: 'disk' } as Fault, late())).toEqual({});
-  expect(fake.asked.at(-1)).toBe('HERMES FAULT CLEAR DISK');
-});

@@ -4,7 +4,6 @@ import { getShapeSpec } from '../../nemesis/kinds.ts';
 import type { ClockEffect, DiskEffect } from '../../nemesis/program-effects.ts';
 import type { NodeInfo } from '../../cluster/target/node-info.ts';
 import type { ProgramFaults } from '../../cluster/target.ts';
-import { ReplicaError } from '../../cluster/target/refused.ts';
 import { queryJson } from './replica-admin.ts';
 
 /** The measurements that a fault point returned, by name. */
@@ -28,13 +27,8 @@ async function sendFault(
 ): Promise<Measurements> {
   const token = TOKENS.get(fault) ?? crypto.randomUUID();
   TOKENS.set(fault, token);
-  const send = (...prefix: string[]): Promise<Measurements> =>
-    queryJson(node, ['HERMES', 'FAULT', ...prefix, ...words], signal) as Promise<Measurements>;
-  return send('ID', token).catch((error: unknown) => {
-    // The replica of an earlier build, as in a rolling upgrade, does not know `ID`.
-    if (error instanceof ReplicaError && error.message.startsWith('ERR ')) return send();
-    throw error;
-  });
+  const command = ['HERMES', 'FAULT', 'ID', token, ...words];
+  return (await queryJson(node, command, signal)) as Measurements;
 }
 
 /** Returns the command for a fault. Throws if replicas do not support its kind or shape. */

@@ -71,7 +71,7 @@ export type Copy = EpochTagged & TransferChunk<CopiedKey> & { readonly kind: 'CO
 export interface DraftedKey extends CopiedKey {
   readonly updates: readonly Update[];
 }
-/** A chunk from a member other than the tail. Older builds ask only the tail, and so never receive one. */
+/** A chunk from a member other than the tail. */
 export type Draft = EpochTagged & TransferChunk<DraftedKey> & { readonly kind: 'DRAFT' };
 
 export type CraqMessage =

@@ -247,7 +247,7 @@ const CHUNK_BODY = struct<Omit<Chunk, 'kind' | 'groups'>>({
 
 const GROUP_LIST = list(struct<GroupWrites>({ ts: TS, serial: UINT, writes: WRITES }));
 
-/** The groups follow the body only if there are any, so that older builds can read all other chunks. */
+/** The groups follow the body only if there are any. */
 function readChunk(r: Reader): Chunk {
   const chunk: Chunk = { kind: 'CHUNK', ...CHUNK_BODY.read(r) };
   if (r.at >= r.end) return chunk;

@@ -73,7 +73,7 @@ export function onChunkRequest(
   { cursor }: ChunkRequest,
 ): void {
   const open = s.groups?.open ?? [];
-  // Older builds reject a chunk with groups, so the source first waits for them to close.
+  // Most groups close at once, so the source waits for that, and a chunk carries only those that are blocked.
   if (!installed.full || open.some(({ age }) => age < BLOCKED_GROUP_AGE)) return;
   const { epoch } = installed.view;
   s.counters.chunks++;

@@ -15,7 +15,7 @@ import { pruneGrants, refKey, stopLease } from './lease.ts';
 import type { Accept, Hold, MembershipMessage, Nack, Prepare } from './messages.ts';
 import { validateView } from './validate-view.ts';
 import { type MembershipState, type MembershipStep, hasBug } from './state.ts';
-import { findSweepEnd, reportRejection, resetSweep } from './sweep.ts';
+import { findSweepEnd, resetSweep } from './sweep.ts';
 
 export const HOLD_TIMER = 'membership hold';
 
@@ -287,9 +287,7 @@ export function onNack(step: MembershipStep, from: NodeId, m: Nack): void {
   const { s } = step;
   const proposal = findProposal(step, m);
   if (proposal === undefined) return;
-  // An older build rejects the view of a sweep and a view with heirs, but the other acceptors can still choose it.
-  if (m.why === 'invalid' && proposal.value !== null && isSweep(proposal.value))
-    return reportRejection(step, from);
+  // An acceptor that does not support heirs rejects a view with them, but the other acceptors can still choose it.
   if (m.why === 'invalid' && proposal.value?.full.some((ref) => isHeir(s.chosen, ref))) return;
   if (m.why === 'behind') return sendTo(step, from, { kind: 'DECIDE', view: s.chosen });
   s.round = Math.max(s.round, m.promised.round);

@@ -58,8 +58,8 @@ const BEAT = struct<Pick<Heartbeat, 'seq' | 'epoch' | 'hears'>>({
 const LOG_STATES = [undefined, 'durable', 'offered'] as const;
 
 /**
- * Older builds reject unknown fields and flags, so an impaired peer is encoded by listing its id a second time. The state of
- * the log is the number of times that the sender's id is repeated at the start, which has no meaning for those builds.
+ * The list of ids also carries two other fields. An impaired peer is listed a second time, and the state of the log is the
+ * number of times that the sender's id is repeated at the start.
  */
 const HEARTBEAT: Codec<Heartbeat> = {
   write(w, m) {
@@ -90,7 +90,7 @@ const HEARTBEAT: Codec<Heartbeat> = {
 
 const PHASE_UNIT = 2 ** 48;
 
-/** The phase of a sweep is encoded above the epoch. Older builds know no view after such an epoch, and so ignore the request. */
+/** The phase of a sweep is encoded in the bits above the epoch. */
 const VIEW_REQUEST: Codec<ViewRequest> = {
   write(w, { epoch, sweep }) {
     w.uint(epoch + (sweep === undefined ? 0 : (SWEEP_PHASES.indexOf(sweep) + 1) * PHASE_UNIT));

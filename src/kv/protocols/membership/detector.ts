@@ -15,7 +15,7 @@ export interface Peer {
   backlogUs: number;
   /** The last time at which the link was not steady. */
   disturbedUs: number;
-  /** Whether the peer has responded to a heartbeat. In older builds, only acceptors do. */
+  /** Whether the peer has responded to a heartbeat. Until it has, its own heartbeats count as the responses. */
   responds: boolean;
 }
 

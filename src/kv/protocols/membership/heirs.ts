@@ -61,7 +61,7 @@ export function selectHeirs(o: Observer, { running, replicas }: Assessment): Nod
   return lacksCopies && Math.max(...agesUs) < COPIES_WAIT * timing.stableUs ? undefined : heirs;
 }
 
-/** Older builds reject a view with heirs, and one that a minority has accepted would block all others. */
+/** Only a durable acceptor is known to support heirs, and a view that a minority has accepted would block all others. */
 export function hasDurableQuorum(o: Observer): boolean {
   return o.acceptors.filter((id) => findHeartbeat(o, id)?.log !== undefined).length >= o.quorum;
 }

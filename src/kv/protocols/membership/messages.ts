@@ -86,7 +86,7 @@ export interface Decide {
 
 /**
  * In turn, a node has `joined` a sweep, is `ready` while its disk is healthy, has `held` back new updates, and has `drained`
- * the others (D-2, D-3). The index is the code in a message, and older builds ignore the last one.
+ * the others (D-2, D-3). The index is the code in a message.
  */
 export const SWEEP_PHASES = ['ready', 'held', 'drained', 'joined'] as const;
 export type SweepPhase = (typeof SWEEP_PHASES)[number];

@@ -36,9 +36,7 @@ const NOTICES: Readonly<Record<string, (detail: Detail) => string>> = {
   'sweep-failed': ({ nodes, agoUs }) =>
     `a sweep failed after it had held back writes for ${Math.round(agoUs / 1000)} ms${nodes.length === 0 ? '' : `: ${formatNodes(nodes)} had not drained`}`,
   'sweep-blocked': ({ nodes }) =>
-    `deleted keys cannot be freed without ${formatNodes(nodes)}: check for an older build, sweepBytes=0, a failing disk or a broken link`,
-  'sweep-rejected': ({ nodes }) =>
-    `${formatNodes(nodes)} rejects a sweep that is in progress: restart it with this build, or writes may wait indefinitely`,
+    `deleted keys cannot be freed without ${formatNodes(nodes)}: check for sweepBytes=0, a failing disk or a broken link`,
   awaiting: ({ nodes, view }) =>
     `waiting for ${formatNodes(nodes)}: recovery needs a majority of the acceptors and a full member of ${printView(view)}`,
   'awaiting-durable': ({ nodes }) =>

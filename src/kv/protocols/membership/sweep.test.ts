@@ -82,21 +82,6 @@ test('ignores the phase of another epoch or incarnation, and a delayed earlier p
   expect(getPhase(n, 1)).toBe('drained');
 });
 
-test('the view of a sweep is chosen although an older acceptor rejects it', () => {
-  const n = sweeper();
-  for (const id of [1, 2, 0]) tell(n, id, 'drained');
-  const { slot, ballot } = n.last('PREPARE')!;
-  n.sync();
-  n.nowUs += TIMING.stableUs;
-  for (const id of [1, 2]) n.hear(ref(id));
-  n.get(ref(1), { kind: 'PROMISE', slot, ballot, accepted: null });
-  n.get(ref(2), { kind: 'NACK', slot, ballot, why: 'invalid', promised: zero });
-  expect(n.events.at(-1)).toEqual({ type: 'sweep-rejected', detail: { nodes: [2] } });
-  n.sync();
-  n.get(ref(1), { kind: 'ACCEPTED', slot, ballot });
-  expect(n.views.at(-1)).toEqual(sweepView(one));
-});
-
 test('sweeps do not let the log grow', () => {
   const n = sweeper();
   for (let i = 0; i < 5 * MAX_RECORDS; i++)

@@ -109,13 +109,6 @@ function listRequired(step: MembershipStep): NodeId[] {
   return [...new Set([...listMemberIds(o.chosen), ...acceptors])];
 }
 
-/** Logs, once per `stableUs`, that an older build has rejected the view of a sweep. */
-export function reportRejection({ s, nowUs, out }: MembershipStep, from: NodeId): void {
-  if (s.sweep === undefined || nowUs < (s.sweep.reportUs ?? 0)) return;
-  s.sweep.reportUs = nowUs + s.config.timing.stableUs;
-  out.event({ type: 'sweep-rejected', detail: { nodes: [from] } });
-}
-
 export function announce({ s, out }: MembershipStep, sweep: Sweep, phase: SweepPhase): void {
   sweep.phases.set(s.self.id, phase);
   const message = { kind: 'VIEW_REQ', epoch: s.chosen.epoch, sweep: phase } as const;

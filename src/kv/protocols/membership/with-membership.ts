@@ -70,7 +70,7 @@ export function withMembership<M extends { readonly kind: string }>(
     },
     cancelCommand: (id) => ({ f: 'cancel', id }),
     members: { join: 'JOIN', leave: 'LEAVE', mend: 'MEND' },
-    // A node that does not vote may have been given any acceptors, because earlier releases did not compare them.
+    // A node that does not vote may have been given any acceptors, so they are no evidence of the initial members.
     recallMembers: ({ membership: { acceptor, acceptors, chosen } }) => ({
       ...(acceptor !== null && { initial: acceptors }),
       ...(chosen.epoch > 0 && { current: listMemberIds(chosen) }),

@@ -21,8 +21,5 @@ export function printBallot(ballot: number): string {
     : `${Math.floor(ballot / BALLOTS_PER_ROUND)}.n${getBallotOwner(ballot) + 1}`;
 }
 
-/**
- * A pre-vote is a request for a ballot that no node uses, and the rejection of that ballot grants it. Older builds thus
- * take part without knowing of pre-votes.
- */
+/** A pre-vote is a request for a ballot that no node uses, and the rejection of that ballot grants it. */
 export const PRE_VOTE = 0;

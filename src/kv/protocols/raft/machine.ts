@@ -95,7 +95,7 @@ export const raftMachine = logMachine<RaftState, RaftMessage, RaftRecord>({
   leaseUntilUs: ({ config, leaseUntilUs }) => (config.mode === 'lease' ? leaseUntilUs : 0),
 });
 
-/** At its first start, a lone replica of an earlier release could overwrite the record of its vote for itself. */
+/** A log whose last entry is ahead of its stored term is that of a lone replica, which has voted for itself in that term. */
 function recoverTerm(s: RaftState): void {
   const term = termAt(s, lastIndex(s)) ?? 0;
   if (term <= s.term) return;

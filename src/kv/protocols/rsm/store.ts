@@ -158,7 +158,7 @@ const VALUES = mapLike(LATIN1, BYTES, (entries) => new Values(entries));
 
 /**
  * The prefix of a store that has a client table. Any other store begins with its number of keys, which is never this
- * large. Snapshots without a table thus keep their format, and versions that predate the table reject those with one.
+ * large.
  */
 export const CLIENT_TABLE_MARKER = Number.MAX_SAFE_INTEGER;
 

@@ -17,8 +17,8 @@ export function parseScore(arg: Bytes): number {
 }
 
 /**
- * Converts a hexadecimal score to a decimal one. This precedes replication, because replicas of earlier releases must
- * reach the same state, and they reject that form.
+ * Converts a hexadecimal score to a decimal one. This precedes replication, because the replicated command rejects
+ * that form, and a stored log must replay to the same state.
  */
 export function toDecimalScore(arg: Bytes): Bytes {
   const match = arg.length <= MAX_HEXADECIMAL_LENGTH && HEXADECIMAL.exec(lowerCaseArg(arg));
