@@ -323,7 +323,7 @@ export class ClusterSystem implements System {
     const restarts = awaitsServices || kind === 'kill' || kind === 'restart' || kind === 'upgrade';
     if (!restarts || report.error !== undefined) return report;
     // Another active fault may still keep a node down, or have removed it.
-    const { nodes, layout, faults, absent = [] } = await client.call('describe', {});
+    const { nodes, layout, faults, absent } = await client.call('describe', {});
     // `ready` may need a quorum, which the remaining members may lack until the network is healed.
     const isChanging = absent.length > 0 && faults.some((fault) => fault.kind === 'member');
     if (isChanging && target.status === undefined) return report;

@@ -37,7 +37,7 @@ export function partitionBySupport(
     const reason =
       support[kind] === true
         ? explainNoShapes(choice, usableShapes, nodes, support)
-        : (support[kind] ?? 'the cluster was started by an earlier version of hermes');
+        : support[kind];
     if (reason === undefined) {
       usable.push({ ...choice, shapes: usableShapes });
       skipped.push(...unsupportedShapes(choice, support));

@@ -49,7 +49,7 @@ export async function keepData(
   const statuses = await Promise.all(
     members.map((node) => fetchStatus(node, signal).catch(() => undefined)),
   );
-  // Once a replica of an earlier build has been restarted, it has the data on disk.
+  // During a rolling upgrade, the replicas that have been restarted have the data on disk.
   const isOnDisk = statuses.some((status) => status !== undefined && !keepsOnlyMemory(status));
   if (medium === 'memory' || (statuses.some(keepsOnlyMemory) && !isOnDisk)) return { lost: true };
   try {

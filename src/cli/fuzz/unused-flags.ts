@@ -34,7 +34,7 @@ const RULES: readonly Rule[] = [
   },
   {
     flags: ['protocol'],
-    applies: ({ system }) => system !== undefined && !BUILT_IN_STORE.includes(system),
+    applies: ({ system }) => system !== undefined && system !== BUILT_IN_STORE,
     why: 'only the built-in store has protocols',
   },
   {

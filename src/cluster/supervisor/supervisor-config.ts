@@ -36,7 +36,7 @@ export interface SupervisorConfig
   readonly dataFiles?: readonly string[] | undefined;
   readonly hasFaultPoints: boolean;
   readonly mayExit?: readonly DeclaredExit[];
-  /** The factor of `--time-scale`. Earlier versions report it only in the options of the built-in store. */
+  /** The factor of `--time-scale`. */
   readonly timeScale?: number | undefined;
   /** Describes how the supervisor and later commands can reload the target. */
   readonly target: TargetSpec;
@@ -64,7 +64,7 @@ export interface ClusterDescription extends Pick<
   readonly pid: number;
   /** The start time in milliseconds since the Unix epoch. */
   readonly startedAt: number;
-  /** How long the nodes took to become ready. It is absent during startup, and earlier versions do not report it. */
+  /** How long the nodes took to become ready. It is absent during startup. */
   readonly startupMs?: number;
   /** Whether the cluster outlives the process that started it. */
   readonly kept: boolean;
@@ -74,8 +74,8 @@ export interface ClusterDescription extends Pick<
   readonly founders: readonly NodeName[];
   /** The nodes that left the cluster and whose process was then stopped. */
   readonly left: readonly NodeName[];
-  /** The nodes that a fault is adding or removing. Earlier versions do not report them. */
-  readonly absent?: readonly NodeName[];
+  /** The nodes that a fault is adding or removing. */
+  readonly absent: readonly NodeName[];
   readonly faults: readonly Fault[];
 }
 

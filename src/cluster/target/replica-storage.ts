@@ -2,7 +2,7 @@
 import type { NodeStatus } from '../../base/operation.ts';
 import type { Target } from '../target.ts';
 
-/** A Hermes or CRAQ replica that an earlier build has started is not durable, whatever its protocol declares today. */
+/** Only the status of a Hermes or CRAQ replica shows whether it is durable, because that depends on its build and its options. */
 export function keepsOnlyMemory(status: NodeStatus | undefined): boolean {
   return status?.acceptors !== undefined && status.facts?.['storage'] !== 'disk';
 }

@@ -9,7 +9,7 @@ import type { Build } from '../runtime.ts';
 
 /** Identifies a target so that another process can recreate it. It contains no secrets. */
 export type TargetSpec =
-  | { readonly kind: 'replica' | 'hermes'; readonly options: Readonly<Record<string, unknown>> }
+  | { readonly kind: 'replica'; readonly options: Readonly<Record<string, unknown>> }
   | ModuleSpec
   | {
       readonly kind: 'url';
@@ -66,11 +66,11 @@ export function getClusterId(secret: TargetSecret | undefined): string | undefin
   return secret?.['cluster'];
 }
 
-type ReplicaSpec = Extract<TargetSpec, { readonly kind: 'replica' | 'hermes' }>;
+type ReplicaSpec = Extract<TargetSpec, { readonly kind: 'replica' }>;
 
-/** Returns whether a spec refers to the built-in store. Older versions stored the kind `hermes` for every protocol. */
+/** Returns whether a spec refers to the built-in store. */
 export function isReplica(spec: TargetSpec): spec is ReplicaSpec {
-  return spec.kind === 'replica' || spec.kind === 'hermes';
+  return spec.kind === 'replica';
 }
 
 export function getSpec(target: Target): TargetSpec {

@@ -38,10 +38,7 @@ async function fetchStorage({ target: spec, nodes }: ClusterDescription): Promis
 }
 
 function selectSystem(target: TargetSpec): ClusterFlags {
-  if (isReplica(target)) {
-    const { timeScale } = target.options as Pick<ClusterFlags, 'timeScale'>;
-    return { protocol: nameOfSpec(target), ...modeOfSpec(target), ...given({ timeScale }) };
-  }
+  if (isReplica(target)) return { protocol: nameOfSpec(target), ...modeOfSpec(target) };
   if (target.kind === 'url') return { ...target.flags, ...modeOfSpec(target) };
   return target.kind === 'other' ? {} : { system: toTargetArgument(target), ...modeOfSpec(target) };
 }

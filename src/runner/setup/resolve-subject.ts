@@ -12,12 +12,12 @@ import { usedOperations } from '../plan/plan-workload.ts';
 import { loadTarget } from './user-modules.ts';
 import type { Loaded } from '../../base/modules/user-module.ts';
 
-/** The `--target` names that select the built-in store. `replica` occurs in older plans. */
-export const BUILT_IN_STORE: readonly string[] = ['hermes', 'replica'];
+/** The `--target` that selects the built-in store. */
+export const BUILT_IN_STORE = 'hermes';
 
 export async function resolveSubject(request: PlanRequest & ClusterStorage): Promise<Subject> {
   const { system, protocol, client, address } = request;
-  if (system !== undefined && !BUILT_IN_STORE.includes(system))
+  if (system !== undefined && system !== BUILT_IN_STORE)
     return wrapTarget(await loadTarget(system, request.objects), request);
   rejectServerFlags(request);
   if (isUrl(address) && system === undefined && protocol === undefined) {
