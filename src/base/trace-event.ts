@@ -108,7 +108,7 @@ export type NodeEvent = EventOrigin &
 export interface BootRecord extends EventOrigin {
   readonly type: 'boot';
   readonly protocol: string;
-  /** The revision of the protocol. Traces from before revision 1 do not have this field. */
+  /** The revision of the protocol. The default is 0. */
   readonly revision?: number;
   readonly incarnation: number;
   /** The local time in microseconds. */

@@ -44,7 +44,7 @@ export interface TimingParameter {
 
 export interface ProtocolOption {
   readonly default: boolean | number;
-  /** The revision that turned the option on by default. Older traces and plans are replayed with it off, or 0. */
+  /** The revision that turned the option on by default. A link, trace or plan of a lower revision has it off, or 0. */
   readonly sinceRevision?: number;
   /** The other values that runs and hunts try, with the most extreme one first. By default, a Boolean is negated. */
   readonly others?: readonly number[];

@@ -15,14 +15,6 @@ interface PlainState {
   readonly out?: unknown;
 }
 
-/** A trace of an earlier version begins with a state whose fields have these former names. */
-const RENAMED_FIELDS = Object.entries({
-  chance: 'random',
-  fillTo: 'fillThrough',
-  tops: 'highestAccepted',
-  wish: 'pendingChange',
-});
-
 export function savePlain(s: PlainState): Uint8Array {
   const { config: _, nowUs: __, out: ___, ...rest } = s;
   return toCanonical(rest.random ? { ...rest, random: rest.random.state() } : rest);
@@ -30,10 +22,6 @@ export function savePlain(s: PlainState): Uint8Array {
 
 export function loadPlain<S extends PlainState>(bytes: Uint8Array, config: Config): S {
   const saved = fromCanonical(bytes) as Record<string, unknown>;
-  for (const [former, name] of RENAMED_FIELDS.filter(([field]) => field in saved)) {
-    saved[name] = saved[former];
-    delete saved[former];
-  }
   if (saved['random'])
     saved['random'] = resumeRandom(saved['random'] as ReturnType<Random['state']>);
   return { config, ...saved } as PlainState as S;

@@ -66,7 +66,7 @@ export function parseRun(text: string): RunText {
     .filter((line) => line !== header)
     .map(parseStep)
     .filter((step) => step !== undefined);
-  // Step lists did not record the revision before the second.
+  // A step list without a revision uses the defaults of the first.
   return { protocol, config: { ...config, revision: config.revision ?? 1 }, steps };
 }
 

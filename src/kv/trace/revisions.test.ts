@@ -60,7 +60,7 @@ const HASHES: Readonly<Record<string, readonly string[]>> = {
   ],
   epaxos: ['5110fc021c2b007f'],
   gryff: ['1a3dd0d133d3f583'],
-  wpaxos: ['85bff81de9c6ede3'],
+  wpaxos: ['85bff81de9c6ede3', '85bff81de9c6ede3'],
   solo: ['a5974eb2739eb04b'],
 };
 

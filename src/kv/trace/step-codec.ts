@@ -14,7 +14,7 @@ export type AnyInput = Input<unknown, unknown>;
 
 type RequestInput = Omit<Extract<AnyInput, { kind: 'request' }>, 'pipeline'>;
 
-/** A request with a pipeline has a kind of its own, so that other requests keep the format of older traces. */
+/** A request with a pipeline has a kind of its own, so that other requests need no field for it. */
 type StoredInput =
   | Exclude<AnyInput, { kind: 'request' }>
   | RequestInput

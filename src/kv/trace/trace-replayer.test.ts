@@ -165,6 +165,20 @@ test('a replay can start in the middle of an incarnation', () => {
   expect(steps).toBeGreaterThan(3);
 });
 
+test('a state that another revision has saved in another layout is a deviation of that revision', () => {
+  const other = new TracedReplica();
+  other.boot(1);
+  other.pass(300_000);
+  other.resume();
+  other.take(set(2, 'b'));
+  const events = other.events.map((event) =>
+    event.type === 'boot' ? { ...event, revision: 1, state: 'AAAA' } : event,
+  );
+  expect(replayTrace(events).deviations).toContainEqual(
+    expect.objectContaining({ revision: { recorded: 1, current: hermes.revision } }),
+  );
+});
+
 test('detects and locates any step whose output was modified', () => {
   const outputs = replica.events.flatMap((event, i) =>
     event.type === 'output' && event.bytes !== '' ? [i] : [],

@@ -52,12 +52,13 @@ const PEERS: Codec<Map<NodeId, Peer>> = {
   read: (r) => new Map(PEER_LIST.read(r).map((peer) => [peer.ref.id, peer])),
 };
 
-type Additions = Pick<
-  MembershipState,
-  'diskHealthyUntilUs' | 'withheldBeats' | 'outdatedBeats' | 'counters'
->;
+interface SavedState extends Omit<MembershipState, 'config' | 'quorum' | 'sweep'> {
+  readonly sweep: Sweep;
+  /** If false, `sweep` is only a placeholder. */
+  readonly sweeps: boolean;
+}
 
-const STATE = struct<Omit<MembershipState, 'config' | 'quorum' | 'sweep' | keyof Additions>>({
+const STATE = struct<SavedState>({
   acceptors: IDS,
   self: REF,
   random: optional(RANDOM),
@@ -105,38 +106,24 @@ const STATE = struct<Omit<MembershipState, 'config' | 'quorum' | 'sweep' | keyof
   // Command ids are encoded as signed integers, because the server gives admin commands negative ids.
   orders: list(struct<PendingCommand>({ id: INT32, f: oneOf('join', 'leave'), untilUs: UINT })),
   mail: list(struct<MembershipState['mail'][number]>({ lsn: UINT, message: MESSAGE })),
-});
-
-const SWEEP = struct<Sweep>({
-  sinceUs: UINT,
-  phases: map(UINT, oneOf(...SWEEP_PHASES)),
-  reportUs: nullable(UINT),
-  heldSinceUs: nullable(UINT),
-});
-
-const ADDITIONS = struct<Additions & { readonly sweeps: boolean }>({
+  sweep: struct<Sweep>({
+    sinceUs: UINT,
+    phases: map(UINT, oneOf(...SWEEP_PHASES)),
+    reportUs: nullable(UINT),
+    heldSinceUs: nullable(UINT),
+  }),
   sweeps: BOOL,
   diskHealthyUntilUs: UINT,
   withheldBeats: UINT,
   outdatedBeats: UINT,
-  counters: struct<Additions['counters']>({ withheldEvictions: UINT, failedSweeps: UINT }),
+  counters: struct<MembershipState['counters']>({ withheldEvictions: UINT, failedSweeps: UINT }),
 });
 
-/** The saved states in older traces end before the sweep or before the additions. */
 export function saveMembership(s: MembershipState, w: Writer): void {
-  STATE.write(w, s);
-  SWEEP.write(w, s.sweep ?? newSweep(0));
-  ADDITIONS.write(w, { ...s, sweeps: s.sweep !== undefined });
+  STATE.write(w, { ...s, sweep: s.sweep ?? newSweep(0), sweeps: s.sweep !== undefined });
 }
 
 export function loadMembership(r: Reader, config: Config<MembershipTiming>): MembershipState {
-  const s = STATE.read(r);
-  const sweep = r.at < r.end ? SWEEP.read(r) : undefined;
-  const counters = { withheldEvictions: 0, failedSweeps: 0 };
-  const { sweeps, ...additions } =
-    r.at < r.end
-      ? ADDITIONS.read(r)
-      : { sweeps: true, diskHealthyUntilUs: 0, withheldBeats: 0, outdatedBeats: 0, counters };
-  const quorum = majority(s.acceptors.length);
-  return { ...s, ...additions, sweep: sweeps ? sweep : undefined, config, quorum };
+  const { sweep, sweeps, ...s } = STATE.read(r);
+  return { ...s, sweep: sweeps ? sweep : undefined, config, quorum: majority(s.acceptors.length) };
 }

@@ -71,7 +71,7 @@ function sendPrepares(s: PaxosState): void {
 }
 
 function sendPrepare(s: PaxosState, id: NodeId): void {
-  const behind = Math.max(s.commit, s.reportedTo?.get(id) ?? 0);
+  const behind = Math.max(s.commit, s.reportedTo.get(id) ?? 0);
   s.out.send(id, { kind: 'PREPARE', ballot: s.promised, behind }, s.promiseLsn);
 }
 
@@ -110,8 +110,8 @@ export function onPromise(s: PaxosState, { id }: NodeRef, m: Promise): void {
 /** PX-2: requests the rest of a promise, which counts only once it is complete. */
 function onPromisePart(s: PaxosState, id: NodeId, m: Promise): void {
   const lastSlot = m.behind + m.entries.length;
-  if (lastSlot <= (s.reportedTo?.get(id) ?? 0)) return;
-  s.reportedTo?.set(id, lastSlot);
+  if (lastSlot <= (s.reportedTo.get(id) ?? 0)) return;
+  s.reportedTo.set(id, lastSlot);
   mergePromise(s, m);
   if (s.role === 'candidate') resetElectionTimer(s);
   sendPrepare(s, id);

@@ -42,8 +42,8 @@ export interface PaxosState extends LogState {
   /** The last slot that earlier leaders may have filled. */
   begin: number;
 
-  /** The last slot that each partial promise has reported. It is absent in the saved states of older traces. */
-  reportedTo?: Map<NodeId, number>;
+  /** The last slot that each partial promise has reported. */
+  reportedTo: Map<NodeId, number>;
   /** The last slot that this node has proposed as the leader. */
   proposed: number;
   /** The last slot that the leader must fill, with a no-op if no request is waiting. */

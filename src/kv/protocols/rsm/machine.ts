@@ -119,9 +119,7 @@ export function logMachine<S extends LogState, M extends Tagged, R>(
     },
     load(bytes, config) {
       const s = loadPlain<S>(bytes, config);
-      // A trace of an earlier revision begins with a state without arrivals.
-      const { arrivals = [] } = s as Partial<S>;
-      return { ...s, arrivals, store: { ...s.store, values: new Values(s.store.values) } };
+      return { ...s, store: { ...s.store, values: new Values(s.store.values) } };
     },
     status: (s) => buildStatus(protocol, s),
     ghost: LOG_GHOST,

@@ -23,7 +23,7 @@ import { type WPaxosState, getRow } from './state.ts';
 
 export const wpaxos: Protocol<WPaxosState, Message, WPaxosRecord, never, WPaxosGhost> = {
   name: 'wpaxos',
-  revision: 1,
+  revision: 2,
   about: 'each key has a leader that commits in nearby zones; data is stored on disk (TPDS 2020)',
   machine: wpaxosMachine,
   messages: MESSAGES,
