@@ -150,10 +150,10 @@ function saveWithoutSteps(json: string): string {
 }
 
 /** In the random phase, an `eventually` assertion is violated only once the system has had time to settle. */
-function measureSeconds({ steps, seen, durationMs, files }: Results): number {
+function measureSeconds({ steps, onlineViolation, durationMs, files }: Results): number {
   const { events } = parseHistory(readFileSync(files['history'] as string, 'utf8')).history;
   const firstNs = events.find(({ process }) => typeof process === 'number')?.time ?? 0;
-  return ((steps?.reportedNs ?? 1e6 * (seen?.atMs ?? durationMs)) - firstNs) / 1e9;
+  return ((steps?.reportedNs ?? 1e6 * (onlineViolation?.atMs ?? durationMs)) - firstNs) / 1e9;
 }
 
 function classify(results: Results | undefined, { violates }: Variant): Outcome {

@@ -27,8 +27,7 @@ import { plural } from '../src/base/format.ts';
 import { mapConcurrently } from '../src/base/map-concurrently.ts';
 import { getSignature } from '../src/checkers/signature.ts';
 import type { RecipeReport } from '../src/search/diagnosis/diagnosis-result.ts';
-import { readDocument } from '../src/runner/run/read-run.ts';
-import type { Results } from '../src/runner/run/results.ts';
+import { readDocument, readResults } from '../src/runner/run/read-run.ts';
 import type { ShrinkResult } from '../src/search/shrink/shrink-result.ts';
 import {
   type Command,
@@ -170,7 +169,7 @@ async function measureCheckout(name: string, root: string): Promise<string> {
   const { after, reproduction } = JSON.parse(stdout || '{}') as Partial<ShrinkResult>;
   if (after === undefined || reproduction === undefined) return `nothing in ${seconds} s`;
   // A run may have several bugs, and a shrinker may end with another one than it began with.
-  const { anomalies = [] } = (await readDocument<Results>(join(dir, 'shrunk/results.json'))) ?? {};
+  const { anomalies = [] } = (await readResults(join(dir, 'shrunk/results.json'))) ?? {};
   const { signature } = CASES[name] as Case;
   if (!anomalies.some((anomaly) => signature.test(getSignature(anomaly))))
     return `another failure in ${seconds} s`;

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
+import { migrateHunt } from '../src/search/hunt/migrate-hunt.ts';
 import { readDocument } from '../src/runner/run/read-run.ts';
 import type { RecipeReport } from '../src/search/diagnosis/diagnosis-result.ts';
 import type { HuntResult } from '../src/search/hunt/hunt-result.ts';
@@ -41,7 +42,7 @@ export async function watch(
 }
 
 export function readHunt(store: string): Promise<HuntResult | undefined> {
-  return readDocument<HuntResult>(globSync(join(store, '*/hunt.json'))[0] ?? '');
+  return readDocument(globSync(join(store, '*/hunt.json'))[0] ?? '', migrateHunt);
 }
 
 /** Returns whether the recipe's repeat command shows its symptom. */

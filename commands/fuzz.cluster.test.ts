@@ -154,7 +154,7 @@ describe('a run', () => {
     expect(run).toMatchObject({ code: 1, valid: false, interrupted: false });
     expect(run.anomalies[0]?.type).toBe('nonlinearizable');
     expect(run.ops).toBeLessThan(30_000);
-    expect(run.seen).toMatchObject({ stopped: true, event: expect.any(Number) });
+    expect(run.onlineViolation).toMatchObject({ stopped: true, event: expect.any(Number) });
     expect(run.again).toContain(' --stop-on-violation ');
   });
 

@@ -75,7 +75,7 @@ test('a run with --known continues after a violation', async () => {
     `--known=${known}`,
     `--store=${join(dir, 'fuzz')}`,
   );
-  expect(JSON.parse(stdout).seen).toMatchObject({ stopped: false });
+  expect(JSON.parse(stdout).onlineViolation).toMatchObject({ stopped: false });
 });
 
 test('finds a bug, keeps three runs of it, and prints commands that repeat it', async () => {

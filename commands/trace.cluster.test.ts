@@ -129,7 +129,7 @@ test('a simulated run that stopped at its violation is replayed exactly', async 
   const staleReads = ['--protocol', 'zab', '--mode', 'local', '--expect', 'linearizable'];
   const flags = ['--runtime', 'sim', '--seed', '1', '--stop-on-violation', '--json'];
   const first = await hermes('fuzz', ...staleReads, ...flags, ...store);
-  expect(JSON.parse(first.stdout).seen.stopped).toBe(true);
+  expect(JSON.parse(first.stdout).onlineViolation.stopped).toBe(true);
   const again = await hermes('replay', ...store);
   expect(again.stdout).toContain('identical to');
   expect(again.code).toBe(1);

@@ -7,8 +7,6 @@ import type { Workload } from '../src/runner/clients/workload.ts';
 
 /** The number of digits per element, which is enough for ninety million elements. */
 const WIDTH = 8;
-/** The offset that is added to elements in older plans, which lack `shortValues`. */
-const LEGACY_OFFSET = 10_000_000;
 
 interface State {
   readonly mix: Readonly<Record<string, number>>;
@@ -27,7 +25,7 @@ const append: Workload<State> = {
   numbered: true,
   mix: { read: 40, append: 60 },
 
-  init: ({ mix, shortValues }) => ({ mix, appended: shortValues === true ? 0 : LEGACY_OFFSET }),
+  init: ({ mix }) => ({ mix, appended: 0 }),
 
   next(state, { key, random }) {
     const f = pickWeighted(random, state.mix, ['read', 'append']);

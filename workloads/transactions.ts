@@ -12,8 +12,6 @@ interface State<S> {
   /** The keys seen so far, in order. The last few are still in use. */
   readonly seenKeys: number[];
   readonly inUse: number;
-  /** Whether the final reads include the keys that the run chose by itself, which those of older plans do not. */
-  readonly readsAllKeys: boolean;
 }
 
 /** Elle's names for the micro-operations. */
@@ -29,14 +27,12 @@ export function transactional<S>(single: Workload<S>): Workload<State<S>> {
   return {
     ...sharedFields,
     transactions: true,
-    revision: 1,
 
     init: (options) => ({
       single: single.init(options),
       maxLength: options.txnLength ?? 0,
       seenKeys: [],
       inUse: options.keys,
-      readsAllKeys: options.revision !== undefined,
     }),
 
     next(state, at) {
@@ -56,8 +52,7 @@ export function transactional<S>(single: Workload<S>): Workload<State<S>> {
 
     final(state, keys) {
       if (state.maxLength === 0) return undefined;
-      const all = state.readsAllKeys ? [...state.seenKeys, ...keys] : state.seenKeys;
-      return [...new Set(all)].map((key): Op => ({
+      return [...new Set([...state.seenKeys, ...keys])].map((key): Op => ({
         f: 'txn',
         key,
         value: [['r', key, null]],

@@ -6,25 +6,21 @@ import type { Op, Value } from '../src/base/operation.ts';
 import { pickWeighted, type Random } from '../src/base/random.ts';
 import type { WorkloadOptions } from '../src/runner/clients/workload.ts';
 
-/** The gap between values in plans without `shortValues`, which is kept so that old runs replay unchanged. */
-const LEGACY_STEP = 2 ** 24;
-
 /** The state of a workload with unique values. */
 export interface UniqueValuesState {
   readonly mix: WorkloadOptions['mix'];
   /** The number of values issued so far. */
   written: number;
-  readonly step: number;
 }
 
-export function initUniqueValues({ mix, shortValues }: WorkloadOptions): UniqueValuesState {
-  return { mix, written: 0, step: shortValues === true ? 1 : LEGACY_STEP };
+export function initUniqueValues({ mix }: WorkloadOptions): UniqueValuesState {
+  return { mix, written: 0 };
 }
 
 /** Returns a value that no other operation in the run writes. */
 export function freshValue(state: UniqueValuesState): number {
   state.written += 1;
-  return state.written * state.step;
+  return state.written;
 }
 
 /** Returns a read, or a write of a fresh value. */

@@ -9,13 +9,8 @@ import register from './register.ts';
 import rmw, { isCounter } from './rmw.ts';
 import rwRegister from './rw-register.ts';
 
-function generateOps(
-  workload: Workload,
-  mix = workload.mix,
-  shortValues = true,
-  count = 4000,
-): Op[] {
-  const state = workload.init({ keys: 10, ops: count, mix, valueBytes: 0, shortValues });
+function generateOps(workload: Workload, mix = workload.mix, count = 4000): Op[] {
+  const state = workload.init({ keys: 10, ops: count, mix, valueBytes: 0 });
   const source = random(7);
   return Array.from({ length: count }, (_, i) => {
     const key = source.below(10);
@@ -46,14 +41,13 @@ describe.each(
     expect(new Set(generateOps(w).map(({ f }) => f))).toEqual(new Set(w.needs));
   });
 
-  test.each([true, false])('never writes a value twice (short: %s)', (short) => {
-    const values = generateOps(w, w.mix, short)
+  test('never writes a value twice', () => {
+    const values = generateOps(w)
       .map(written)
       .filter((value) => value !== undefined);
     expect(new Set(values).size).toBe(values.length);
     expect(values).not.toContain(null);
-    if (short) expect(values.slice(0, 3)).toEqual([1, 2, 3]);
-    else expect(values[0]).toBeGreaterThan(1e7);
+    expect(values.slice(0, 3)).toEqual([1, 2, 3]);
   });
 
   test('has JSON state and is deterministic for a seed', () => {
@@ -86,17 +80,14 @@ test('rmw: makes the share of counter keys follow the weight of add', () => {
   expect(counters({ write: 30, add: 10 })).toBe(250);
 });
 
-test.each([true, false])(
-  'append: gives elements a fixed width on the replicas (short: %s)',
-  (short) => {
-    const { elementBytes = 0, numbered } = append;
-    const encoding = { keyPrefix: 'k', valueBytes: 0, elementBytes, numbered };
-    for (const op of generateOps(append as Workload, append.mix, short)) {
-      const command = toCommand(op, encoding);
-      if (command.f !== 'append') continue;
-      expect(command.value).toHaveLength(elementBytes);
-      const list = Buffer.concat([command.value, command.value]);
-      expect(decodeValue(list, encoding)).toEqual([op.value, op.value]);
-    }
-  },
-);
+test('append: gives elements a fixed width on the replicas', () => {
+  const { elementBytes = 0, numbered } = append;
+  const encoding = { keyPrefix: 'k', valueBytes: 0, elementBytes, numbered };
+  for (const op of generateOps(append as Workload)) {
+    const command = toCommand(op, encoding);
+    if (command.f !== 'append') continue;
+    expect(command.value).toHaveLength(elementBytes);
+    const list = Buffer.concat([command.value, command.value]);
+    expect(decodeValue(list, encoding)).toEqual([op.value, op.value]);
+  }
+});

@@ -47,7 +47,7 @@ export interface Row
   readonly p99Ms: Spread;
   /** The latency percentiles over all rounds. */
   readonly latencyMs: Readonly<Record<string, number>>;
-  /** The latency of each kind of request that occurred. Results from earlier versions do not have it. */
+  /** The latency of each kind of request that occurred, if it was measured. */
   readonly byKind?: Readonly<Partial<Record<RequestKind, KindLatency>>>;
   readonly failed: number;
   readonly error: string | null;

@@ -139,7 +139,7 @@ export interface CoverageGoal {
   readonly handovers: number;
   /** The number of updates that must be acknowledged during the faults. */
   readonly updates: number;
-  /** The number of operations that should have begun, if the user has limited them. Older plans lack it. */
+  /** The number of operations that should have begun, if the user has limited them. */
   readonly ops?: number;
   /** The least duration of the schedule, and the limit after which no handover starts. */
   readonly minNs: number;

@@ -13,7 +13,7 @@ async function draw(nemesis: string, layout = LAYOUT): Promise<Fault[]> {
   const plans = await planSeeds(
     flags,
     undefined,
-    { services: { ...layout, jobs: [], copied: [] }, nodes: ['proxy'] },
+    { services: { ...layout, jobs: [], copied: [], images: [] }, nodes: ['proxy'] },
     40,
   );
   return plans.flatMap(({ faults }) => faults);

@@ -16,9 +16,9 @@ export interface NodeGroups {
   readonly aimed: readonly NodeName[];
   /** The nodes that are never faulted and keep all their links. */
   readonly spared: readonly NodeName[];
-  /** The reasons why nodes are spared although the user did not ask for it. Plans of earlier versions have none. */
+  /** The reasons why nodes are spared although the user did not ask for it. */
   readonly reasons?: Readonly<Record<NodeName, SpareReason>>;
-  /** The nodes that presumably store what the clients write. Plans of earlier versions have none. */
+  /** The nodes that presumably store what the clients write, if that is known. */
   readonly data?: readonly NodeName[];
   /** For a test file, the services of the application itself, as opposed to its dependencies. */
   readonly application?: readonly NodeName[];
@@ -43,8 +43,8 @@ export interface NodeGroups {
     readonly hasFixedNamespace?: boolean;
     /** The nodes whose data disappears with their pod. */
     readonly volatile: readonly NodeName[];
-    /** The nodes whose data disappears even when their container restarts. Plans of earlier versions have none. */
-    readonly withoutVolume?: readonly NodeName[];
+    /** The nodes whose data disappears even when their container restarts. */
+    readonly withoutVolume: readonly NodeName[];
   };
 }
 

@@ -7,7 +7,7 @@ const MIN_ENCLOSED_FAULTS = 2;
 
 /**
  * Returns the degrading faults that last from before the start until after the end of several faults of other kinds. It
- * needs no plan, so it also works on the history of an older run.
+ * needs no plan, so it also works on a history alone.
  */
 export function findStandingFaults<T extends Interval & { readonly kind: string }>(
   faults: readonly T[],

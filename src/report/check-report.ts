@@ -9,8 +9,6 @@ import {
 } from '../checkers/analyze/check-argument.ts';
 import type { CheckDocument } from '../checkers/analyze/check-document.ts';
 import { narrowPlan } from '../runner/plan/caveat.ts';
-import type { Plan } from '../runner/plan/plan.ts';
-import type { Results } from '../runner/run/results.ts';
 import type { Line } from './text.ts';
 import { verdictText } from './verdict-text.ts';
 
@@ -66,11 +64,11 @@ export function countVerdicts(reports: readonly (FileReport | FileFailure)[]): s
 export async function readFailureContext({ located, checked }: FileReport): Promise<Line[]> {
   const { verdict } = checked;
   if (located.run === undefined || verdict.valid !== false) return [];
-  const { readDocument } = await import('../runner/run/read-run.ts');
+  const { readPlan, readResults } = await import('../runner/run/read-run.ts');
   const { describeFailureContext } = await import('./failure-context.ts');
-  const plan = await readDocument<Plan>(located.run.plan);
+  const plan = await readPlan(located.run.plan);
   if (plan?.format !== 'hermes-plan/1') return [];
-  const results = await readDocument<Results>(located.run.results);
+  const results = await readResults(located.run.results);
   return describeFailureContext(narrowPlan(plan, results), verdict.anomalies, results?.anomalies);
 }
 

@@ -65,8 +65,9 @@ const RESULTS = {
   epochs: { first: 1, last: 8 },
   recorder: { loopDelay: { p50Ms: 1, p99Ms: 2, maxMs: 3 } },
   left: [],
-  seen: null,
-  judgedLate: [],
+  longestFaultMs: {},
+  onlineViolation: null,
+  deferredChecks: [],
   notes: [],
   files: { dir: '/tmp/x', throughput: '/tmp/x/throughput.svg', report: '/tmp/x/report.html' },
   again: 'hermes fuzz --seed 7',
@@ -161,13 +162,13 @@ test('reports an interruption, leftovers, notes and a slow recorder', () => {
 });
 
 test('reports a violation that the online check detected, and the checks that it deferred', () => {
-  const seen = { atMs: 1234, f: 'read', key: 7, event: 88, stopped: true };
-  expect(lines({ seen })).toContain(
+  const onlineViolation = { atMs: 1234, f: 'read', key: 7, event: 88, stopped: true };
+  expect(lines({ onlineViolation })).toContain(
     'detected: 1.23 s into the run, at the read of key 7 (event 88); no further operation was started',
   );
-  expect(lines({ judgedLate: ['1 key: a value is written twice', 'set, stats'] }, true)).toContain(
-    'deferred: 1 key: a value is written twice; set, stats',
-  );
+  expect(
+    lines({ deferredChecks: ['1 key: a value is written twice', 'set, stats'] }, true),
+  ).toContain('deferred: 1 key: a value is written twice; set, stats');
 });
 
 test('suggests shrinking only for an invalid run', () => {

@@ -229,10 +229,10 @@ export function describePowerLoss({
   faults,
   protocol,
   system,
-  seen,
+  onlineViolation,
 }: Results): string | undefined {
   const loss = faults.find(({ kind, bitten }) => kind === 'power' && bitten);
-  const isEarlier = (loss?.startMs ?? Infinity) < (seen?.atMs ?? Infinity);
+  const isEarlier = (loss?.startMs ?? Infinity) < (onlineViolation?.atMs ?? Infinity);
   if (valid === true || protocol !== '' || !isEarlier) return undefined;
   return `one occurred at ${duration(loss?.startMs ?? 0)}. If ${system} does not promise to survive it, add unable: { power: 'not promised' } to the target.`;
 }
@@ -289,7 +289,7 @@ function summarizeUntested({ untested = [], isTest, weak }: Results): string | u
   return texts.find((text) => labelled(['', text]).length <= maxLines) ?? texts.at(-1);
 }
 
-export function describeLongestFaults({ longestFaultMs = {} }: Results): string | undefined {
+export function describeLongestFaults({ longestFaultMs }: Results): string | undefined {
   const parts = Object.entries(longestFaultMs).map(([kind, ms]) => `${kind} ${duration(ms)}`);
   return parts.join(', ') || undefined;
 }
@@ -411,7 +411,7 @@ const MAX_LEADERS = 5;
 
 /** Lists the leaders, as in `n1 (term 1), n3 (term 2)`. A long list is reduced to its first and last entries. */
 export function leadersText({ leaders = [] }: Pick<Results, 'leaders'>): string | undefined {
-  const names = leaders.map(({ node, of }) => `${node} (${of})`);
+  const names = leaders.map(({ node, term }) => `${node} (${term})`);
   if (names.length === 0) return undefined;
   return names.length <= MAX_LEADERS
     ? names.join(', ')

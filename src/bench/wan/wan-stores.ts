@@ -33,6 +33,7 @@ const CONDITIONS: SimConditions = {
   clientUs: [50, 0],
   fsyncUs: [100, 0],
   startMs: [20, 0],
+  bootUs: [],
   clocks: [],
 };
 

@@ -76,13 +76,6 @@ test('counts a kind of fault as effective if it took effect in any shard', () =>
   expect(mergeShards(allowed)).toMatchObject({ valid: true, toothless: [] });
 });
 
-test('accepts the shards of a version that did not count updates', () => {
-  const shards = JSON.stringify([1, 2, 3].map((part) => simulated(part)));
-  expect(mergeShards(JSON.parse(shards.replaceAll('"updates":20,', '')))).toMatchObject({
-    valid: true,
-  });
-});
-
 test('ends the batch at the first invalid seed, and lists later invalid seeds', () => {
   const merged = mergeShards([
     simulated(3, { 9: false }),

@@ -199,11 +199,8 @@ function mergeSimulated(
   const sums = new SimulatedSums();
   const batches = parts.map(({ document }) => document).filter(isSimulated);
   if (batches.length === 0) return undefined;
-  for (const { results, totals, bitten } of batches) {
-    // If a stored shard has no count of its updates, its operations stand in for them.
-    const updates = Object.hasOwn(totals, 'updates') ? totals.updates : totals.operations;
-    sums.takeAll({ seeds: results, totals: { ...totals, updates }, bitten });
-  }
+  for (const { results, totals, bitten } of batches)
+    sums.takeAll({ seeds: results, totals, bitten });
   const wallMs = batches.reduce((sum, { totals }) => sum + totals.wallMs, 0);
   const coreMs = batches.reduce((sum, { totals }) => sum + totals.wallMs * totals.workers, 0);
   return {

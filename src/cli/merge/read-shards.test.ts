@@ -30,3 +30,8 @@ test('reports the problem with each unreadable shard file', async () => {
   await expect(readShards(malformed)).rejects.toThrow('none of 4 files is a shard');
   await expect(readShards([join(dir, 'shard-*.json')])).rejects.toThrow('no such file');
 });
+
+test('takes the operations of a simulated shard for its updates if it has not counted them', async () => {
+  const path = await file('simulated', '{"shard":{},"results":[],"totals":{"operations":20}}');
+  expect((await readShards([path])).found[0]?.document.totals?.updates).toBe(20);
+});

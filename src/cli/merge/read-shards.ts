@@ -2,7 +2,9 @@
 import { readFile } from 'node:fs/promises';
 import { fileError } from '../../base/file-error.ts';
 import { UserError } from '../../base/user-error.ts';
+import { migrateResults } from '../../runner/run/migrate.ts';
 import { HUNT_FORMAT, type HuntResult } from '../../search/hunt/hunt-result.ts';
+import { migrateHunt, type StoredHunt } from '../../search/hunt/migrate-hunt.ts';
 import type { FoundShard, IgnoredFile, ShardDocument } from './merge-shards.ts';
 
 /** Either `found` or `hunts` is empty. */
@@ -48,11 +50,18 @@ function parseShardDocument(text: string): ShardDocument | HuntResult | string {
   if (document === undefined) return 'is not valid JSON or is truncated';
   if (document.error !== undefined) return `contains an error: ${document.error.message}`;
   if ('format' in document && document.format === HUNT_FORMAT)
-    return document as object as HuntResult;
+    return migrateHunt(document as object as StoredHunt);
   const { shard, results } = document;
   return shard === undefined || !Array.isArray(results)
     ? 'does not contain a shard'
-    : (document as ShardDocument);
+    : migrateShard(document as ShardDocument);
+}
+
+function migrateShard(shard: ShardDocument): ShardDocument {
+  if (shard.totals === undefined) return { ...shard, results: shard.results.map(migrateResults) };
+  // If a simulated shard has not counted its updates, the operations stand in for them.
+  const totals: Omit<typeof shard.totals, 'updates'> = shard.totals;
+  return { ...shard, totals: { updates: totals.operations, ...totals } };
 }
 
 function parseObject(

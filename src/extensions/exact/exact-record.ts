@@ -13,6 +13,7 @@ export interface ExactRecord {
   readonly snapshot: Snapshot;
   /** The hash of the history, the logs and the result, or null if the run did not finish. */
   readonly sha256: string | null;
+  /** The guest runs the build that recorded it and must receive the same bytes, so this plan is never migrated. */
   readonly message: RunMessage;
 }
 

@@ -49,7 +49,7 @@ class Follower {
   toRecord(): RunRecord {
     const { faults, timeNs: durationNs, violation } = this.progress;
     for (const text of this.done?.connectErrors ?? []) this.tally.takeConnectError(text);
-    const none = { notRecovered: [], notServed: [], crashes: [], changes: [], judgedLate: [] };
+    const none = { notRecovered: [], notServed: [], crashes: [], changes: [], deferredChecks: [] };
     const partial = { ...none, faults, durationNs, violation, interrupted: false, notes: [] };
     return { ...(this.done?.record ?? partial), tally: this.tally };
   }

@@ -133,7 +133,7 @@ function drawFraction(random: Random): number {
   return (random.next() * 2 ** 21 + (random.next() >>> 11)) / 2 ** 53;
 }
 
-/** A small range consumes only one draw, on which the replay of stored plans depends. */
+/** A small range consumes only one draw. A history records only the seed of a transaction, so its values depend on that. */
 function drawUniform(random: Random, size: number): number {
   return (
     size * (size <= RANDOM_RANGE ? random.below(RANDOM_RANGE) / RANDOM_RANGE : drawFraction(random))

@@ -30,11 +30,10 @@ function load(text: string | Buffer): Promise<SqlWorkload> {
 /** Runs two overlapping clients. `change` returns the lines that change rows in the nth transaction after a set-up, or its error. */
 async function simulate(
   change: (n: number) => number[] | string,
-  { ops = 400, isStored = false, text = SEATS } = {},
+  { ops = 400, text = SEATS } = {},
 ): Promise<{ invoked: Op[]; rounds: number; verdict: Verdict }> {
   const { value: workload } = await load(text);
-  const revision = isStored ? undefined : workload.revision;
-  const state = workload.init({ keys: 2, ops, mix: { t: 1 }, valueBytes: 0, revision });
+  const state = workload.init({ keys: 2, ops, mix: { t: 1 }, valueBytes: 0 });
   const events: HistoryEvent[] = [];
   const invoked: Op[] = [];
   const source = random(1);
@@ -138,19 +137,6 @@ test.each([
   const plan = async (): Promise<unknown> =>
     makePlan(request, 1, (await prepareTest(request)).context);
   await expect(plan()).rejects.toThrow(message);
-});
-
-test('a plan without a revision generates the operations that it did before', async () => {
-  const { invoked } = await simulate(seats(14), { isStored: true });
-  const source = random(1);
-  const expected = invoked
-    .slice(0, -1)
-    .map(() =>
-      source.chance(15, 100)
-        ? { f: 'invariants', key: 7, value: null }
-        : { f: ['t'][source.below(1)], key: 7, value: source.below(1_000_000) },
-    );
-  expect(invoked.slice(0, -1)).toEqual(expected);
 });
 
 test('only a commit that changed rows which an invariant reads is an update', async () => {

@@ -22,7 +22,6 @@ import { listUnobservedLines } from './writes.ts';
 interface State {
   readonly mix: Readonly<Record<string, number>>;
   /** The number of seeds from which each transaction draws its own. */
-  readonly seeds: number;
   readonly rounds: Rounds | undefined;
   isViolated: boolean;
 }
@@ -33,8 +32,8 @@ export interface SqlWorkload extends Loaded<Workload> {
 
 /** Evaluations are frequent, so that few transactions lie between the last one that passed and the first that failed. */
 const EVALUATION_PERCENT = 15;
-/** Plans without a revision have no rounds, and so few seeds that two transactions may draw the same values. */
-const REVISION = 2;
+/** There are so many seeds that two transactions hardly ever draw the same values. */
+const SEEDS = 2 ** 32;
 
 export async function loadSqlWorkload(file: string): Promise<SqlWorkload> {
   const bytes = await readFile(file).catch((error: unknown) => {
@@ -98,7 +97,6 @@ function createWorkload(name: string, script: Script): Workload<State> {
   let unobserved: readonly number[] = [];
   return {
     name,
-    revision: REVISION,
     needs: ['txn'],
     needsContention: true,
     checks: [INVARIANTS, 'stats'],
@@ -117,21 +115,19 @@ function createWorkload(name: string, script: Script): Workload<State> {
     defaults: { keys: script.hasKey ? 2 : 1, opsPerKey: 8, concurrency: 8 },
     // The transactions need no translation, but with an adapter the target need not list them as its operations.
     adapter: () => ({ request: (op) => op, complete: (_, outcome) => outcome }),
-    init({ mix, ops, revision }) {
+    init({ mix, ops }) {
       unobserved = listUnobservedLines(script);
-      if (revision === undefined)
-        return { mix, seeds: 1_000_000, rounds: undefined, isViolated: false };
       // Without a repetition, the only round is also what all transactions contend for.
       const rounds = script.hasKey ? undefined : startRounds(ops, unobserved, isRepeatable(script));
-      return { mix, seeds: 2 ** 32, rounds, isViolated: false };
+      return { mix, rounds, isViolated: false };
     },
-    next({ mix, seeds, rounds, isViolated }, at) {
+    next({ mix, rounds, isViolated }, at) {
       if (isViolated) return 'done';
       const key = rounds === undefined ? at.key : advanceRound(rounds);
       if (typeof key !== 'number') return key;
       if (at.random.chance(EVALUATION_PERCENT, 100)) return { f: INVARIANTS, key, value: null };
       const f = pickWeighted(at.random, mix, Object.keys(mix)) as string;
-      return { f, key, value: at.random.below(seeds) };
+      return { f, key, value: at.random.below(SEEDS) };
     },
     update(state, event) {
       const { f, type, result } = event;

@@ -57,7 +57,6 @@ function amendPlan(test: Test, { outlastMs, ...plan }: Plan): Plan {
   };
 }
 
-/** The changes are part of the plan, so that the plans of earlier versions replay as they did. */
 function amendFault(fault: Fault): Fault {
   if (fault.kind === 'disconnect' && fault.shape !== 'clients' && !isRelayOutage(fault))
     return { ...fault, params: { ...fault.params, withClients: 1 } };

@@ -1,13 +1,9 @@
-/** Checks that runs recorded by earlier versions still replay and shrink. */
+/** Checks that a stored simulated run replays and shrinks. */
 import { cpSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import type { Value } from '../../base/operation.ts';
-import type { HistoryEvent } from '../../history/event.ts';
 import { testDirectory } from '../../history/directory.case.ts';
-import { readHistory } from '../../history/read.ts';
-import type { Plan } from '../../runner/plan/plan.ts';
 import { replayRun } from '../../search/replay/replay-run.ts';
 import { SEARCH_TOOLS } from '../../cli/search-tools.ts';
 import { shrinkRun } from '../../search/shrink/shrink-run.ts';
@@ -19,14 +15,6 @@ const run = join(store, 'long-values');
 cpSync(fileURLToPath(new URL('recorded/long-values', import.meta.url)), run, { recursive: true });
 
 const never = new AbortController().signal;
-
-/** Returns the written values in order. */
-function written(events: readonly HistoryEvent[]): Value[] {
-  return events.flatMap(({ type, f, value }) => {
-    if (type !== 'invoke' || f === 'read' || f === 'add') return [];
-    return f === 'cas' ? [(value as readonly Value[])[1] as Value] : [value];
-  });
-}
 
 function replay(interrupt: AbortSignal) {
   return replayRun(
@@ -42,15 +30,10 @@ function replay(interrupt: AbortSignal) {
   );
 }
 
-test('a plan that predates short values generates its original values', async () => {
+test('a stored plan fails again', async () => {
   const { result, before, same } = await replay(never);
   expect(same).not.toBeNull();
   expect([before, result.verdict.valid]).toEqual([false, false]);
-  const recorded = written((await readHistory(join(run, 'history.jsonl'))).history.events);
-  const replayed = written(result.history.events);
-  expect(recorded.length).toBeGreaterThan(20);
-  expect(replayed.slice(0, 20)).toEqual(recorded.slice(0, 20));
-  expect(replayed[0]).toBe(2 ** 24);
 }, 60_000);
 
 test('an interrupted replay is not compared with the recorded run', async () => {
@@ -73,12 +56,10 @@ function shrink(options: Partial<ShrinkRequest> = {}): Promise<ShrinkResult> {
   });
 }
 
-test('a plan that predates short values can be shrunk', async () => {
-  const { before, after, files } = await shrink();
+test('a stored plan can be shrunk', async () => {
+  const { before, after } = await shrink();
   expect(before.operations).toBe(80);
   expect(after.operations).toBeLessThan(10);
-  const plan = JSON.parse(readFileSync(files['plan'] ?? '', 'utf8')) as Plan;
-  expect(plan.workload).not.toHaveProperty('shortValues');
 }, 60_000);
 
 test('a shrink that is interrupted or aborted keeps the earlier result', async () => {

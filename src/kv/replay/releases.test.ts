@@ -1,6 +1,6 @@
 /**
- * Replays one traced run per release, recorded by that release. The trace of 953d43a is reduced to the boot, input and
- * output records of its first 6.2 s.
+ * Opens the runs of the built-in store that each release has recorded. The traces of 953d43a and ab916fc are reduced to
+ * their boot, input and output records, and the former to its first 6.2 s.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -11,6 +11,7 @@ import { expect, test } from 'vitest';
 import { testDirectory } from '../../history/directory.case.ts';
 import { fuzzRun } from '../../runner/fuzz-run.ts';
 import { prepareTest } from '../../extensions/extensions.ts';
+import { readRun } from '../../runner/run/read-run.ts';
 import { diagramRun } from './diagram-run.ts';
 import { replayTrace } from './replay-trace.ts';
 
@@ -25,14 +26,68 @@ async function unpack(release: string): Promise<string> {
   return cwd;
 }
 
-function replay(...args: string[]): { status: number | null; stdout: string } {
-  const command = [DEV, 'replay', ...args, '--store', store];
-  return spawnSync(process.execPath, command, { encoding: 'utf8' });
+function hermes(...args: string[]): { status: number | null; stdout: string } {
+  return spawnSync(process.execPath, [DEV, ...args], { encoding: 'utf8' });
+}
+
+function replay(...args: string[]): ReturnType<typeof hermes> {
+  return hermes('replay', ...args, '--store', store);
 }
 
 function rewrite(file: string, from: string | RegExp, to: string): void {
   writeFileSync(file, readFileSync(file, 'utf8').replaceAll(from, to));
 }
+
+test.each([
+  ['953d43a', '.', 0, 'are linearizable'],
+  ['055db73', '.', 0, 'are linearizable'],
+  ['ab916fc', 'raft', 0, 'n1 (term 1), n3 (term 3)'],
+  ['ab916fc', 'stale', 1, 'at the read of key 0 (event 238)'],
+])(
+  'the run of %s in %s keeps its verdict and gets a report',
+  async (release, name, code, text) => {
+    const run = join(await unpack(release), name);
+    expect(hermes('check', run).status).toBe(code);
+    hermes('report', run);
+    expect(readFileSync(join(run, 'report.html'), 'utf8')).toContain(text);
+  },
+  60_000,
+);
+
+test("the plan and the results of the first release have today's fields", async () => {
+  const { plan, results } = await readRun(await unpack('953d43a'), store);
+  expect(plan.revision).toBe(0);
+  expect(results).toMatchObject({ finalReads: 0, onlineViolation: null, deferredChecks: [] });
+  expect(results).not.toHaveProperty('judgedLate');
+  expect(Object.keys(results?.longestFaultMs ?? {})).toEqual([
+    ...new Set(results?.faults.flatMap(({ kind, bitten }) => (bitten ? kind : []))),
+  ]);
+});
+
+test.each([
+  [['simulated-1.json', 'simulated-2.json'], true],
+  [['real-1.json', 'real-2.json'], true],
+  [['hunt.json'], 'unknown'],
+])(
+  '%j of ab916fc can be merged',
+  async (names, valid) => {
+    const dir = await unpack('ab916fc');
+    const { stdout } = hermes('merge', ...names.map((name) => join(dir, name)), '--json');
+    expect(JSON.parse(stdout)).toMatchObject({ valid });
+    expect(stdout).not.toContain('judgedLate');
+  },
+  60_000,
+);
+
+test('a simulated run of ab916fc fails again', async () => {
+  expect(replay(join(await unpack('ab916fc'), 'stale')).status).toBe(1);
+}, 60_000);
+
+test('a trace of ab916fc does not count as invalid', async () => {
+  const { valid, steps } = await replayTrace(join(await unpack('ab916fc'), 'traced'), store);
+  expect(valid).not.toBe(false);
+  expect(steps).toBeGreaterThan(0);
+});
 
 test('a trace of 055db73 replays up to the first step that the membership service has changed', async () => {
   const { valid, steps, deviations } = await replayTrace(await unpack('055db73'), store);

@@ -14,8 +14,7 @@ import {
 } from '../../history/store.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { nameSystem } from '../../runner/plan/system-name.ts';
-import type { Results } from '../../runner/run/results.ts';
-import { readDocument } from '../../runner/run/read-run.ts';
+import { readPlan, readResults } from '../../runner/run/read-run.ts';
 
 export interface StoredRunSummary {
   readonly dir: string;
@@ -128,10 +127,10 @@ function parseAgeMs(text: string): number {
 /** Reads only the documents that the filter needs, because a summary also measures the whole directory. */
 async function matchesFilter(dir: string, { verdict, workload }: RunFilter): Promise<boolean> {
   const files = runDirectory(dir);
-  if (workload !== undefined && nameWorkload(dir, await readDocument(files.plan)) !== workload)
+  if (workload !== undefined && nameWorkload(dir, await readPlan(files.plan)) !== workload)
     return false;
   if (verdict === undefined) return true;
-  const valid = (await readDocument<Partial<Results>>(files.results))?.valid ?? null;
+  const valid = (await readResults(files.results))?.valid ?? null;
   const names = { true: 'valid', false: 'invalid', unknown: 'unknown', null: 'unchecked' };
   return names[`${valid}`] === verdict;
 }
@@ -163,8 +162,8 @@ const IN_PROGRESS_MS = 60_000;
 export async function summarizeStoredRun(dir: string): Promise<StoredRunSummary> {
   const files = runDirectory(dir);
   const [plan, results, { bytes, changedMs, names }] = await Promise.all([
-    readDocument<Partial<Plan>>(files.plan),
-    readDocument<Partial<Results>>(files.results),
+    readPlan(files.plan),
+    readResults(files.results),
     measureDirectory(dir),
   ]);
   const seed = plan?.seed ?? Number(/Z-(\d+)/.exec(basename(dir))?.[1] ?? Number.NaN);

@@ -53,7 +53,7 @@ const waitUntilKnown = (nodes: readonly TestReplica[]): Promise<void> =>
     nodes.every((node) => Object.keys(readRecord(node).peers).length === nodes.length - 1),
   );
 
-/** The directory of an earlier release differs only in this file. */
+/** Without this file, a directory has the origin `upgrade`. */
 const makeOld = ({ data }: TestReplica): void => rmSync(join(data, 'cluster'));
 
 describe.each(selectVariants(PROTOCOLS, (name) => name === 'raft'))('%s', (protocol) => {

@@ -74,7 +74,7 @@ export class SimulatedNodes {
   constructor(options: NodesOptions) {
     this.#options = options;
     for (const host of options.driver.world.hosts) this.#nodes.push(newNode(host.id));
-    for (const [id, us] of options.conditions.bootUs?.entries() ?? [])
+    for (const [id, us] of options.conditions.bootUs.entries())
       options.driver.stall(id, Math.round(us * options.scale));
     options.driver.syncing = (node) => this.#sync(node);
   }
@@ -158,11 +158,10 @@ export class SimulatedNodes {
       node.starting = false;
       // The node dials the lower ids at once, but the higher ones reach it only with their next attempt.
       const diallers = this.#nodes.slice(node.id + 1).filter((other) => other.pausedBy.size === 0);
-      if (conditions.bootUs !== undefined)
-        driver.network.redial(
-          name,
-          diallers.map((other) => other.name),
-        );
+      driver.network.redial(
+        name,
+        diallers.map((other) => other.name),
+      );
       const started = driver.world.restart(node.id);
       this.appendLog(node.id, `started, incarnation ${driver.world.hosts[node.id]?.incarnation}`);
       done(started);

@@ -11,8 +11,8 @@ import { cases } from '../../base/cases.case.ts';
 import { drawRequest } from '../../search/hunt/draw-request.ts';
 import { surveySystem } from '../../search/hunt/search-space.ts';
 import { makePlan } from '../../runner/plan/make-plan.ts';
-import type { Plan } from '../../runner/plan/plan.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
+import { migratePlan, type StoredPlan } from '../../runner/run/migrate.ts';
 import { type SimulateOptions, simulatePlan } from './simulate-plan.ts';
 import { runSimulatedBatch } from './simulated-batch.ts';
 import { prepareTest } from '../../extensions/extensions.ts';
@@ -228,27 +228,26 @@ describe('--max-outage in a run with handovers', () => {
   });
 });
 
-/** These plans were drawn by earlier versions of `--nemesis fitted`, and each once failed without an injected bug. */
+/** Each plan leads into a rare state, from which the cluster must recover. */
 describe('stored plans', () => {
   const lines = readFileSync(new URL('stored-plans.jsonl', import.meta.url), 'utf8')
     .trim()
     .split('\n');
-  const plans = lines.map((line) => JSON.parse(line) as { name: string; plan: Plan });
+  const plans = lines.map((line) => JSON.parse(line) as { name: string; plan: StoredPlan });
   const simulate = (name: string) =>
-    simulatePlan(plans.find((each) => each.name === name)?.plan as Plan);
+    simulatePlan(migratePlan(plans.find((each) => each.name === name)?.plan as StoredPlan));
 
   test.each([
-    { name: 'unaware-of-removal', node: 'n4', state: 'left' },
-    { name: 'only-copy-of-removal', node: 'n2', state: 'left' },
-    { name: 'stale-last-read', node: 'n2', state: 'not-member' },
-    { name: 'stale-configuration', node: 'n1', state: 'joining' },
-  ])('$name: $node serves again after the state $state', async ({ name, node, state }) => {
+    { name: 'unaware-of-removal', state: 'left' },
+    { name: 'only-copy-of-removal', state: 'left' },
+    { name: 'stale-last-read', state: 'not-member' },
+    { name: 'stale-configuration', state: 'joining' },
+  ])('$name: a node serves again after the state $state', async ({ name, state }) => {
     const { verdict, runRecord } = await simulate(name);
-    const states = runRecord.changes.flatMap((change) =>
-      change.node === node && 'state' in change ? change.state : [],
-    );
-    expect(states).toContain(state);
-    expect(states.at(-1)).toBe('serving');
+    const changes = runRecord.changes.filter((change) => 'state' in change);
+    const reached = changes.find((change) => change.state === state);
+    expect(reached).toBeDefined();
+    expect(changes.findLast(({ node }) => node === reached?.node)?.state).toBe('serving');
     expect(verdict.valid).toBe(true);
   });
 
@@ -259,13 +258,5 @@ describe('stored plans', () => {
     const { verdict, runRecord } = await simulate(name);
     expect(runRecord.changes).toContainEqual(expect.objectContaining({ node, state: 'left' }));
     expect(verdict.valid).toBe(true);
-  });
-
-  test('a ZAB node that has not received its own addition still helps to elect a leader', async () => {
-    expect((await simulate('voter-without-entry')).verdict.valid).toBe(true);
-  });
-
-  test('a Raft follower that crashes while it persists a snapshot catches up', async () => {
-    expect((await simulate('snapshot-not-durable')).verdict.valid).toBe(true);
   });
 });

@@ -91,7 +91,7 @@ export class SimulatedSums {
   overallVerdict(requireEffect: boolean): BatchVerdict {
     const effects = Object.entries(this.effective).map(([kind, n]) => ({ kind, bitten: n > 0 }));
     const listed = this.kept.flatMap(({ owedFaults = [] }) => owedFaults);
-    // The seeds of older versions list no faults, and a later seed may have drawn other kinds than the retained ones.
+    // A later seed may have drawn other kinds than the retained ones.
     const others = effects
       .filter(({ kind }) => !listed.some((each) => each.kind === kind))
       .map(({ kind }): OwedFault => ({ kind, origin: 'drawn' }));

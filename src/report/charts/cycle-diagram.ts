@@ -38,7 +38,7 @@ export interface CycleDiagram {
   readonly arrows: readonly Arrow[];
 }
 
-/** Builds the diagram. Returns undefined if the anomaly is not transactional or comes from an older result format. */
+/** Builds the diagram. Returns undefined if the anomaly does not list its transactions with their micro-operations. */
 export function buildCycleDiagram({ type, key, why, detail }: Anomaly): CycleDiagram | undefined {
   const versions = detail?.['versions'] as readonly VersionStep[] | undefined;
   if (versions !== undefined) return versionCycle(versions, key);

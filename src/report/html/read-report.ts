@@ -7,12 +7,10 @@ import { shellQuote } from '../../base/shell-quote.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
 import { readHistory } from '../../history/read.ts';
 import { type Located, locate } from '../../history/store.ts';
-import type { Plan } from '../../runner/plan/plan.ts';
 import { rememberPublicValues } from '../../runner/plan/public-values.ts';
 import { readLogExcerpt } from '../../runner/run/log-excerpt.ts';
-import { readDocument } from '../../runner/run/read-run.ts';
+import { readPlan, readResults } from '../../runner/run/read-run.ts';
 import { readSamples } from '../../runner/run/read-samples.ts';
-import type { Results } from '../../runner/run/results.ts';
 import { checkArgument, type FileReport } from '../../checkers/analyze/check-argument.ts';
 import { checkOutput } from '../../history/check-output.ts';
 import { writeAtomically } from '../../history/write-atomically.ts';
@@ -99,8 +97,8 @@ async function readRunMetadata({
   history,
   run,
 }: Located): Promise<Pick<ReportInput, 'name' | 'samples' | 'results' | 'plan'>> {
-  const results = run && (await readDocument<Results>(run.results));
-  const plan = run && (await readDocument<Plan>(run.plan));
+  const results = run && (await readResults(run.results));
+  const plan = run && (await readPlan(run.plan));
   rememberSecrets(process.env);
   rememberPublicValues(plan, results?.again, history);
   if (run === undefined) return { name: basename(history), samples: [] };

@@ -110,7 +110,6 @@ export function faultsTable(
   </section>`;
 }
 
-/** The results of earlier builds have no causes. */
 function describeCauses({ startedBy, endedBy }: FaultResult): string {
   const causes = [startedBy && START_CAUSES[startedBy], endedBy && END_CAUSES[endedBy]];
   return causes.filter(Boolean).join(' → ');

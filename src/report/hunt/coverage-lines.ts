@@ -18,7 +18,7 @@ export function coverageLines(result: HuntResult, verbose: boolean): Line[] {
     features,
     operations,
     faults,
-    exposures = 0,
+    exposures,
     races,
     leaderChanges,
     wasted,

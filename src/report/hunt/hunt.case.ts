@@ -114,6 +114,8 @@ export function hunt(overrides: Partial<HuntResult> = {}): HuntResult {
         fault: Object.fromEntries(Array.from({ length: 9 }, (_, i) => [`kill:${i + 1}`, 20 - i])),
       },
       operations: 184_000,
+      exposures: 0,
+      races: 0,
       faults: { injected: 910, effective: 840 },
       leaderChanges: 212,
       wasted: { 'the cluster did not start': 1, 'almost no operation succeeded': 3 },

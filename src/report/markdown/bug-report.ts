@@ -123,7 +123,7 @@ function listVersions(plan: Plan): Line[] {
   return withText([
     ['system', `${describeSystem(plan)}${lacksVersion ? ` (${VERSION_HINT})` : ''}`],
     ['sha256', build?.sha256],
-    ['images', services?.images?.join(', ') || undefined],
+    ['images', services?.images.join(', ') || undefined],
     ['cluster', `${members} (${runtime} runtime)`],
     ['address', flags?.address],
     ['settings', listSettings(plan).join(' ') || undefined],

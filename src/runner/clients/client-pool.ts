@@ -49,7 +49,6 @@ export interface ClientPoolOptions<S = unknown> {
   /** If set, the load ends with the faults once it has this many operations. */
   readonly minOps?: number | undefined;
   readonly pacing: Pacing;
-  readonly burstKeys?: number | undefined;
   /** How long a client waits for a response. Only the pacing `handovers` needs it. */
   readonly timeoutMs?: number;
   /** Whether only the leader serves, so that the other nodes get few requests. */

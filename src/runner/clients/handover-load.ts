@@ -34,8 +34,6 @@ export interface HandoverLoadOptions {
   readonly lengthNs: number;
   /** If set, the load follows this estimate instead of that time. */
   readonly estimate?: Estimate | undefined;
-  /** If set, a burst has all its writers, on up to this many keys. Older plans lack it. */
-  readonly burstKeys?: number | undefined;
   /** Whether nearly all operations must be spent during the faults, as reads if the bursts are too slow. */
   readonly catchesUp?: boolean;
   readonly timeoutNs: number;
@@ -70,7 +68,8 @@ const PACE_EXPONENT = 0.45;
 /** With a rate, the shares are those of this many seconds, and an outage is made up for only up to a part of them. */
 const RATE_WINDOW_S = 10;
 const MAX_RATE_CREDIT = 0.3;
-const MAX_HOT_KEYS = 3;
+/** A lost message blocks its key until it is retransmitted, so further keys give further chances in the same time. */
+const MAX_HOT_KEYS = 10;
 /** An outage gets few updates, because a new leader may append all of them to its log. */
 const PROBES_PER_TIMEOUT = 3;
 const MAX_DRAWS = 20;
@@ -319,19 +318,16 @@ export class HandoverLoad implements Pacer {
   }
 
   #startBurst(connected: readonly NodeClients[], nowNs: number): void {
-    const { random, burstKeys } = this.#options;
     this.#nextBurstNs = nowNs + BURST_NS;
     this.#pickHotSlots();
     // The next handover may block every client of the burst, so one writer of each node stays out.
     const all = connected.flatMap(({ writers }) => writers.slice(writers.length > 2 ? 1 : 0));
-    const takesAll = burstKeys !== undefined || random.chance(1, 2);
-    const count = takesAll ? all.length : random.between(2, Math.max(2, all.length));
-    this.#burst = new Set(random.shuffle(all).slice(0, count));
+    this.#burst = new Set(this.#options.random.shuffle(all));
   }
 
   #pickHotSlots(): void {
-    const { keys, random, burstKeys = MAX_HOT_KEYS } = this.#options;
-    this.#hotSlots = Array.from({ length: random.between(1, burstKeys) }, () =>
+    const { keys, random } = this.#options;
+    this.#hotSlots = Array.from({ length: random.between(1, MAX_HOT_KEYS) }, () =>
       keys.pickSlot(random),
     );
   }

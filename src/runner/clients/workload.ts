@@ -20,25 +20,16 @@ export interface WorkloadOptions {
   readonly mix: Readonly<Record<string, number>>;
   /** The size in bytes to which the workload may pad its values. It is 0 if hermes replaces them with payloads. */
   readonly valueBytes: number;
-  /**
-   * Whether written values are 1, 2, 3 and so on. Plans stored before this option existed omit it and use longer
-   * values.
-   */
-  readonly shortValues?: boolean | undefined;
   /** The first `id` for operations that need one. It is not 1 if the system may remember the ids of earlier runs. */
   readonly firstId?: number | undefined;
   /** The maximum number of micro-operations in a transaction. It is omitted if the system has no transactions. */
   readonly txnLength?: number | undefined;
-  /** The workload's `revision` at the time when the plan was made. */
-  readonly revision?: number | undefined;
 }
 
 export interface Workload<S = unknown, V = Value> {
   readonly name: string;
   /** A one-line description for `--help`. */
   readonly about?: string;
-  /** The version of the generator. Plans store it, so that a changed workload can replay older plans unchanged. */
-  readonly revision?: number;
   readonly needs: readonly OpName[];
   /** The checkers: built-in names, objects, or paths that are relative to the workload's file. */
   readonly checks: readonly (CheckName | Checker<V>)[];

@@ -74,7 +74,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     commit: context.commit,
     seed,
     protocol: subject.protocol ?? '',
-    ...given({ revision: subject.revision }),
+    revision: subject.revision ?? 0,
     ...expectations,
     ...(request.objects && { objects: listObjectFlags(request.objects) }),
     checks: listChecks(expectations, workload),

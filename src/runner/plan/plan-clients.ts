@@ -16,8 +16,6 @@ const DEFAULT_CLIENTS = 5;
 const CLIENTS_WITH_FAULTS = '6n';
 /** If no follower forwards updates, a deposed leader gets only those of its own clients, and needs more for a long log. */
 const LEADER_ONLY_CLIENTS = '16n';
-/** A lost message blocks its key until it is retransmitted, so further keys give further chances in the same time. */
-const BURST_KEYS = 10;
 const CLIENT_TIMEOUT_MS = 1500;
 const MAX_CLIENT_TIMEOUT_MS = 5000;
 /** The operation rate of a long run with faults, at which every fault overlaps some operations. */
@@ -37,7 +35,6 @@ export function planClients(
     timeoutMs,
     pacing,
     ...(isSteered && { isSteered }),
-    ...(isSteered && hasHandovers(faults) && { burstKeys: BURST_KEYS }),
     ...(request.races && { races: true }),
   };
 }

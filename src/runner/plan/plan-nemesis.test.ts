@@ -144,7 +144,7 @@ test('a single node gets disk errors, but has no minority to damage', async () =
 test('combined faults stay on one data node of a Compose project', async () => {
   const groups = [['db1', 'db2'], ['coordinator']];
   const services = { groups, aimed: groups.flat(), spared: [], data: ['db1', 'db2'] };
-  const more = { services: { ...services, jobs: [], copied: [] }, nodes: ['db1'] };
+  const more = { services: { ...services, jobs: [], copied: [], images: [] }, nodes: ['db1'] };
   const plans = await planSeeds({ ...ETCD, nemesis: ['combined'] }, undefined, more);
   const targets = plans.map(({ faults }) => [...new Set(faults.flatMap(({ nodes }) => nodes))]);
   expect(new Set(targets.map(String))).toEqual(new Set(services.data));

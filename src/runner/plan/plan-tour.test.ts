@@ -41,7 +41,7 @@ test('the tour cuts off one minority per node, and consecutive ones are disjoint
 
 test('only replicas are cut off, also from the other services, and never the only node with clients', async () => {
   const groups = [['db1', 'db2', 'db3'], ['proxy']];
-  const services = { groups, aimed: groups.flat(), spared: [], jobs: [], copied: [] };
+  const services = { groups, aimed: groups.flat(), spared: [], jobs: [], copied: [], images: [] };
   const listTour = async (nodes: string[]) => (await plan({}, { services, nodes })).final.tour;
   const behindProxy = await listTour(['proxy']);
   expect(behindProxy?.map(({ nodes }) => String(nodes))).toEqual(['db1', 'db2', 'db3']);

@@ -24,14 +24,14 @@ export function planWorkload(
   const opsPerKey = request.opsPerKey ?? defaults.opsPerKey ?? DEFAULT_OPS_PER_KEY;
   const planned = {
     name: workload.name,
-    ...given({ module: module?.path, sha256: module?.sha256, revision: workload.revision }),
+    ...given({ module: module?.path, sha256: module?.sha256 }),
     keys: requireInteger('--keys', request.keys ?? defaults.keys ?? DEFAULT_KEYS, 1, 1_000_000),
     opsPerKey: requireInteger('--ops-per-key', opsPerKey, 0, 1_000_000),
     distribution: planDistribution(request.keyDistribution ?? 'uniform'),
     mix,
     ...planTxnLength(request.maxTxnLength, workload, context),
   };
-  return { ...planned, ...planPayloads(request, context, planned), shortValues: true };
+  return { ...planned, ...planPayloads(request, context, planned) };
 }
 
 /** Throws a `UserError` if the system lacks an operation that the workload cannot do without. */

@@ -25,13 +25,13 @@ export interface Plan {
   readonly commit: string;
   readonly seed: number;
   readonly protocol: string;
-  /** The protocol's revision, which determines the defaults of its options. Older plans lack it. */
-  readonly revision?: number;
+  /** The protocol's revision, which determines the defaults of its options. It is 0 for a third-party system. */
+  readonly revision: number;
   /** The consistency mode and its guarantees. If it is omitted, every operation must be linearizable. */
   readonly mode?: Pick<Mode, 'name' | 'promises' | 'unconditional'>;
   /** The checkers and consistency models that replace the mode's guarantees. */
   readonly expect?: readonly string[];
-  /** The checkers and consistency models that apply to this workload. Older plans lack them. */
+  /** The checkers and consistency models that apply to this workload, if they are known. */
   readonly checks?: readonly string[];
   /** The options for which `fuzz()` was given objects, so that the plan cannot run again. */
   readonly objects?: readonly string[];
@@ -43,7 +43,7 @@ export interface Plan {
   readonly caveat?: string;
   readonly bugs: readonly string[];
   readonly system: string;
-  /** The file that defines a user's target. Older plans may lack it. */
+  /** The file that defines a user's target. */
   readonly target?: { readonly path: string; readonly sha256: string };
   /** The server executable of a third-party system. */
   readonly build?: Build;
@@ -99,8 +99,8 @@ export interface Plan {
     readonly warnings?: readonly string[];
     /** Set if the services have fixed addresses, so that only one copy can run at a time. */
     readonly hasFixedSubnet?: true;
-    /** The images that the files name. Plans of earlier versions have none. */
-    readonly images?: readonly string[];
+    /** The images that the files name. */
+    readonly images: readonly string[];
   };
   /** The nodes that clients connect to. In a Compose project, faults may also affect other services. */
   readonly nodes: readonly NodeName[];
@@ -120,16 +120,12 @@ export interface Plan {
     readonly valueBytes: number;
     /** If set, clients send payloads in place of integers. Otherwise, the workload or the store may pad to `valueBytes`. */
     readonly payloads?: PayloadSizes;
-    /** If set, written values are 1, 2, 3, …; older plans use long values. */
-    readonly shortValues?: true;
     /** The maximum number of micro-operations in a transaction, if the run uses transactions. */
     readonly txnLength?: number;
     /** The variables that `--define` gives a SQL workload. */
     readonly variables?: Readonly<Record<string, string>>;
     /** Whether a SQL workload runs at the server's default isolation level, instead of that of the mode. */
     readonly usesServerLevel?: true;
-    /** The version of the workload's generator, if it declares one. */
-    readonly revision?: number;
   };
   readonly clients: {
     readonly count: number;
@@ -139,8 +135,6 @@ export interface Plan {
     readonly isSteered?: true;
     /** If set, several clients periodically update one key at the same moment. */
     readonly races?: true;
-    /** If set, a burst between handovers has all its writers, on up to this many keys. */
-    readonly burstKeys?: number;
     /** If set, the load is arranged to make operations collide with each other and with faults. */
     readonly colliding?: true;
     /** If set, each kind of operation is first tried alone, on a key outside of the history. */
@@ -185,7 +179,7 @@ export interface Plan {
   /** If set, the load ends with the faults once it has this many operations. */
   readonly minOps?: number;
   readonly timeLimitMs: number;
-  /** If set, updates go to write-once keys, at most one in this time. Older plans lack it. */
+  /** If set, updates go to write-once keys, at most one in this time. */
   readonly writeOnceMs?: number;
   /** If set, the load ends shortly after the last fault has been healed. */
   readonly untilHealed?: true;
@@ -206,7 +200,7 @@ export interface Plan {
   readonly omittedPhases?: NonNullable<Schedule['omittedPhases']>;
   /** The target's maintenance operations that run in the background. */
   readonly maintenance?: readonly string[];
-  /** The faults that must take effect, including those that did not fit into `faults`. Older plans lack them. */
+  /** The faults that must take effect, including those that did not fit into `faults`. By default, each kind that the run records. */
   readonly owedFaults?: readonly OwedFault[];
   /** Whether faults may be healed early (`--adaptive`). The workload then ends with the last one. */
   readonly adaptive?: true;
@@ -221,19 +215,16 @@ export interface Plan {
   readonly allowStoreWide?: true;
   /** The regular expressions of `--panic-pattern`. If the list is empty, logs are not searched for panics. */
   readonly panicPatterns?: readonly string[];
-  /**
-   * The operations that run alone before the workload to check the client. Simulated runs and older plans omit this
-   * check.
-   */
+  /** The operations that run alone before the workload to check the client. Simulated runs omit this check. */
   readonly initialCheck?: { readonly operations: readonly OpName[]; readonly timeoutMs: number };
   readonly final: {
-    /** How long a restarted node may take to be ready, before the other limits begin. Simulated runs, tests and older plans lack it. */
+    /** How long a restarted node may take to be ready, before the other limits begin. Simulated runs and tests lack it. */
     readonly startupMs?: number;
     /** How long nodes may take to serve again after everything was healed. */
     readonly rejoinMs: number;
     /** How long a node may fail to respond to the final reads. */
     readonly timeoutMs: number;
-    /** How long the cluster may take to accept the final write. Simulated runs and older plans have no final write. */
+    /** How long the cluster may take to accept the final write. Simulated runs have no final write. */
     readonly writeMs?: number;
     /** Set if the system has no `read` operation, so that only the workload's own final operations run. */
     readonly skipsReads?: true;

@@ -24,18 +24,15 @@ export interface LinkLimits {
 export interface SimConditions {
   /** The one-way delay in microseconds. The fraction `slow` of all messages takes up to `slowFactor` times longer. */
   readonly link: { readonly us: Span; readonly slow: Ratio; readonly slowFactor: number };
-  /** Older plans have no limits. */
+  /** If they are absent, the links carry messages of any size. */
   readonly limits?: LinkLimits;
   /** The one-way delay between a client and its node, in microseconds. */
   readonly clientUs: Span;
   readonly fsyncUs: Span;
   /** The time from the start of a process until its state machine boots, in milliseconds. */
   readonly startMs: Span;
-  /**
-   * The time at which each initial member takes its first step after booting, in microseconds. Older plans lack it. Their
-   * nodes boot at one instant, so that all timers are in phase, and a restarted node has all its links at once.
-   */
-  readonly bootUs?: readonly number[];
+  /** The time at which each initial member takes its first step after booting, in microseconds. The default is 0. */
+  readonly bootUs: readonly number[];
   /** The clocks of the initial members. Nodes that join later have exact clocks. */
   readonly clocks: readonly ClockModel[];
   /**

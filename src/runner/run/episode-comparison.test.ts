@@ -139,10 +139,10 @@ test.each([
   expect(system.peeks.some(({ node, ns }) => node === 'n2' && isFaulty(ns))).toBe(isRead);
 });
 
-test('independent keys and older plans are compared only at the end', async () => {
-  const { writeOnceMs: _, ...older } = PLAN;
+test('independent keys and plans without write-once keys are compared only at the end', async () => {
+  const { writeOnceMs: _, ...without } = PLAN;
   expect((await run(losesUntil(10 * SECOND), PLAN, true)).anomalies).toEqual([]);
-  const { system } = await run(losesUntil(10 * SECOND), older);
+  const { system } = await run(losesUntil(10 * SECOND), without);
   expect(system.peeks[0]?.ns).toBeGreaterThan(16 * SECOND);
 });
 

@@ -57,7 +57,7 @@ export class Load {
   constructor(options: LoadOptions) {
     const { plan, extensions } = options;
     this.#options = options;
-    const { keys, mix, valueBytes, txnLength, shortValues, revision } = plan.workload;
+    const { keys, mix, valueBytes, txnLength } = plan.workload;
     const firstId = extensions.find((each) => each.firstId !== undefined)?.firstId;
     const settings = {
       keys,
@@ -66,8 +66,6 @@ export class Load {
       mix,
       valueBytes: plan.workload.payloads === undefined ? valueBytes : 0,
       txnLength,
-      shortValues,
-      revision,
     };
     this.own = extensions.find((each) => each.load)?.load;
     const workload = selectWorkload(options, this.own);
@@ -191,13 +189,11 @@ function describeEpisodes(plan: Plan): NonNullable<ClientPoolOptions['episodes']
   };
 }
 
-/** The built-in workloads keep a burst for every fault, so that their stored plans replay unchanged. */
-function listBurstFaults({ faults, workload, ops, nodes, coverage }: Plan): Plan['faults'] {
+function listBurstFaults({ faults, ops, nodes, coverage }: Plan): Plan['faults'] {
   // The planned times of the handovers say nothing about a run that ends by coverage.
   if (coverage !== undefined) return [];
-  const isSampled = workload.module !== undefined && hasHandovers(faults);
   const timed = faults.filter(({ episode }) => episode === undefined);
-  return isSampled ? sampleFaults(timed, ops, nodes.length) : timed;
+  return hasHandovers(faults) ? sampleFaults(timed, ops, nodes.length) : timed;
 }
 
 function selectWorkload(

@@ -102,7 +102,7 @@ async function findFatalLine(
   if (crash === undefined) return undefined;
   const stored = crash.detail?.['fatalLine'] as number | null | undefined;
   if (stored !== undefined) return stored ?? undefined;
-  // The runs of earlier builds do not store the line.
+  // If the anomaly does not say whether there is such a line, the log is searched for it.
   const patterns = [...DEFAULT_PANIC_PATTERNS, ...FATAL_PATTERNS];
   return (await findPanic(node, readLines(file), patterns))?.line;
 }

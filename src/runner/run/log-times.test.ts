@@ -147,7 +147,7 @@ test('the excerpt of each crashed node has its fatal line, however long the stac
     type: 'crash',
     why: '',
     operations: [],
-    // Earlier builds did not store the line, so it must be searched for in the log of db1.
+    // The anomaly does not name the line, so it must be searched for in the log of db1.
     detail: node === 'db1' ? { node } : { node, fatalLine: line },
   }));
   const { nodes = [] } =

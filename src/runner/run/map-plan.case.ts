@@ -11,6 +11,7 @@ export function planOf(overrides: Partial<Plan> = {}): Plan {
   const nodes = ['n1', 'n2', 'n3'];
   return {
     format: 'hermes-plan/1',
+    revision: 0,
     version: '0',
     commit: '',
     seed: 1,

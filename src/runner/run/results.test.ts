@@ -94,7 +94,7 @@ function buildParts(verdict: Verdict, faults: readonly FaultRecord[] = []): Resu
         { type: 'state', node: 'n1', state: 'serving', timeNs: 0 },
         { type: 'view', node: 'n1', epoch: 5, members: [], timeNs: 5 * MS },
       ],
-      judgedLate: [],
+      deferredChecks: [],
       interrupted: false,
       durationNs: 10 * MS,
       notes: ['a note'],

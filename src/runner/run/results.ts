@@ -117,10 +117,10 @@ export interface Results
   readonly interrupted: boolean;
   /** The outcomes of the workload's operations, excluding the final reads. */
   readonly outcomes: Readonly<Record<'ok' | 'mismatch' | 'fail' | 'info', number>>;
-  /** The updates of the run, and how many of them contended for a key. Older runs lack it. */
+  /** The updates of the run, and how many of them contended for a key, if they were counted. */
   readonly updates?: UpdateCounts;
-  /** The duration of the longest effective fault of each kind. Older runs lack it. */
-  readonly longestFaultMs?: Readonly<Record<string, number>>;
+  /** The duration of the longest effective fault of each kind. */
+  readonly longestFaultMs: Readonly<Record<string, number>>;
   /** How often the leader changed. It is absent if the system reports no leader. */
   readonly leaderChanges?: number;
   /** With `--races`, how often concurrent compare-and-sets expected the same current value. */
@@ -153,21 +153,21 @@ export interface Results
   /** For a pass, the faults that it left out, such as `restart of redis` or `clock`. */
   readonly untested?: readonly string[];
   readonly service: { readonly longestGapMs: number; readonly longestGapNode: NodeName | null };
-  /** The longest time for which updates were waiting and none succeeded. Older runs and those without updates lack it. */
+  /** The longest time for which updates were waiting and none succeeded. A run without updates lacks it. */
   readonly stall?: UpdateStall;
   /** The first and last view epochs that nodes reported, or null if none did. */
   readonly epochs: { readonly first: number; readonly last: number } | null;
   /** The leaders in order, each with its term (`term 3`), if the nodes report them. */
-  readonly leaders?: readonly { readonly node: NodeName; readonly of: string }[];
+  readonly leaders?: readonly { readonly node: NodeName; readonly term: string }[];
   readonly recorder: { readonly loopDelay: LoopDelay };
   /** For a simulated or exact run, a hash of all its events. Equal plans give equal hashes. */
   readonly traceHash?: string;
   /** With `--exact`, whether a replay was identical, or null if there was none, and the first event that differed. */
   readonly exact?: { readonly verified: boolean | null; readonly differsAt?: number | null };
   /** The violation that the online check detected, if any. */
-  readonly seen: OnlineViolationResult | null;
+  readonly onlineViolation: OnlineViolationResult | null;
   /** The checks and keys that the online check deferred to the final check, with the reasons. */
-  readonly judgedLate: readonly string[];
+  readonly deferredChecks: readonly string[];
   readonly notes: readonly string[];
   /** The requested count and rate of operations, if the run did not reach them. */
   readonly shortfalls?: readonly string[];
@@ -287,8 +287,8 @@ export function makeResults(parts: ResultParts): Results {
     ...listViewChanges(runRecord),
     recorder: { loopDelay: parts.loopDelay },
     ...(parts.traceHash !== undefined && { traceHash: parts.traceHash }),
-    seen: describeViolation(runRecord),
-    judgedLate: runRecord.judgedLate,
+    onlineViolation: describeViolation(runRecord),
+    deferredChecks: runRecord.deferredChecks,
     notes: runRecord.notes,
     ...(shortfalls.length > 0 && { shortfalls }),
     ...(excusedExits.length > 0 && { excusedExits }),
@@ -357,7 +357,9 @@ export function listViewChanges(runRecord: RunRecord): Pick<Results, 'epochs' | 
 
 function listLeaders({ changes }: RunRecord): Pick<Results, 'leaders'> {
   const leaders = changes.flatMap((change) =>
-    change.type === 'role' && change.of !== undefined ? [{ node: change.node, of: change.of }] : [],
+    change.type === 'role' && change.of !== undefined
+      ? [{ node: change.node, term: change.of }]
+      : [],
   );
   return leaders.length === 0 ? {} : { leaders };
 }

@@ -29,7 +29,7 @@ test('the caveat stays if a failover occurred or if that is unknown', async () =
     ask({}, { leaderChanges: 1 }),
     ask({}, { gone: {} }),
     ask({ runtime: 'cluster default' }),
-    ask({ caveat: 'An older release worded it differently.' }),
+    ask({ caveat: 'A caveat with another wording.' }),
     ruleOutFailover(PLAN, {}, {}, []),
   ]);
   expect(outcomes).toEqual(outcomes.map(() => undefined));

@@ -117,7 +117,7 @@ export interface RunRecord {
   /** The violation that the online check found. */
   readonly violation?: OnlineViolation | undefined;
   /** Descriptions of what the online check deferred to the final check. */
-  readonly judgedLate: readonly string[];
+  readonly deferredChecks: readonly string[];
   /** The time from the first operation to the end of the replica comparison. */
   readonly durationNs: number;
   readonly notes: readonly string[];

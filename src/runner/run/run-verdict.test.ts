@@ -211,6 +211,7 @@ test('a run whose faults missed the data is unknown, unless the user aimed them 
     data: ['db'],
     jobs: [],
     copied: [],
+    images: [],
   };
   const decide = (nodes: string[], aimed = services.aimed) => {
     const faults = [

@@ -390,7 +390,7 @@ export class Runner {
       wrongResponse: this.#wrongResponse,
       interrupted: this.#isInterrupted,
       violation: this.#violation,
-      judgedLate: onlineChecker?.left ?? [],
+      deferredChecks: onlineChecker?.left ?? [],
       durationNs: clock.nowNs(),
       obligations: [
         ...(this.#isCutShort ? [FINAL_CHECKS] : []),

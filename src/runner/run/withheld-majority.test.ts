@@ -112,7 +112,15 @@ test('a node whose restart was not awaited is down until it serves, or for a lim
 test('each group of services needs a majority, and a pair without data needs one node', () => {
   const groups = [THREE, ['primary', 'standby'], ['proxy1', 'proxy2'], ['cache']];
   const data = ['primary', 'standby'];
-  const services = { groups, aimed: groups.flat(), spared: ['lb'], data, jobs: [], copied: [] };
+  const services = {
+    groups,
+    aimed: groups.flat(),
+    spared: ['lb'],
+    data,
+    jobs: [],
+    copied: [],
+    images: [],
+  };
   const list = (...nodes: string[]): number[] =>
     listPeriods({ nodes: ['lb'], services }, [record('kill', nodes)]);
   expect(list('n1', 'proxy1')).toEqual([]);

@@ -66,17 +66,16 @@ test('only the write-once keys show that a replica has lost updates', async () =
     const { history } = await runPlan(plan, new LossySystem({ seed: 1, nodes: 3 }));
     return checkDivergence(history.final ?? []).anomalies.length;
   };
-  const { writeOnceMs: _, ...older } = planLoad(200);
-  expect(await compare(older)).toBe(0);
+  const { writeOnceMs: _, ...without } = planLoad(200);
+  expect(await compare(without)).toBe(0);
   expect(await compare(planLoad(200))).toBeGreaterThan(0);
 });
 
-test('the final transactions read the write-once keys, unless the plan is an older one', () => {
+test('the final transactions read the write-once keys', () => {
   const options = { keys: 1, ops: 1, mix: listAppend.mix, valueBytes: 0, txnLength: 4 };
-  const listFinal = (revision: number | undefined): unknown =>
-    listAppend.final?.(listAppend.init({ ...options, revision }), [7]);
-  expect(listFinal(listAppend.revision)).toEqual([{ f: 'txn', key: 7, value: [['r', 7, null]] }]);
-  expect(listFinal(undefined)).toEqual([]);
+  expect(listAppend.final?.(listAppend.init(options), [7])).toEqual([
+    { f: 'txn', key: 7, value: [['r', 7, null]] },
+  ]);
 });
 
 test.each([

@@ -230,6 +230,7 @@ async function runningCluster(
         ...applyScope(layout, request, layout.jobs),
         jobs: layout.jobs,
         copied: [],
+        images: layout.images,
       },
     }),
     open: (plan, runTarget, { run }) =>

@@ -13,7 +13,6 @@ export const WORKLOAD_MEMBERS: Members<Workload> = {
   init: 'function',
   next: 'function',
   about: 'string?',
-  revision: 'number?',
   model: 'value?',
   initial: 'value?',
   elementBytes: 'number?',

@@ -332,7 +332,7 @@ function rejectMaskedSecrets(values: readonly (string | undefined)[]): void {
 
 /**
  * Rejects a plan that uses an operation that affects the whole store without `--allow-store-wide`. Every plan is
- * checked, because a stored plan may predate that flag.
+ * checked, because a stored one has not passed through the planner.
  */
 function rejectStoreWide(plan: Plan, { storeWide = [], workload, system }: PlanContext): void {
   const usedNames = usedOperations(workload, plan.workload.mix, false);

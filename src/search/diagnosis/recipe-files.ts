@@ -6,6 +6,7 @@ import { replaceDirectory } from '../../history/replace-directory.ts';
 import { runDirectory } from '../../history/store.ts';
 import { writeAtomically } from '../../history/write-atomically.ts';
 import type { BestEffort } from '../../runner/run/best-effort.ts';
+import { migratePlan } from '../../runner/run/migrate.ts';
 import { readDocument } from '../../runner/run/read-run.ts';
 import { copyRun, type DrawFailure, readFailedRun } from '../trials/failed-run.ts';
 import type { RecipeReport } from './diagnosis-result.ts';
@@ -64,7 +65,7 @@ export async function readRecipe(path: string): Promise<StoredRecipe | undefined
     Array.isArray(recipe?.steps) &&
     recipe.plan?.format === 'hermes-plan/1'
   )
-    return { report: { ...report, dir }, recipe };
+    return { report: { ...report, dir }, recipe: { ...recipe, plan: migratePlan(recipe.plan) } };
   throw new UserError(
     `${file} is not a recipe in a supported format.`,
     'Give a directory that hermes hunt or hermes shrink has written.',

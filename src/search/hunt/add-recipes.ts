@@ -3,7 +3,7 @@ import { given } from '../../base/given.ts';
 import type { DiagnosisResult } from '../diagnosis/diagnosis-result.ts';
 import type { FailureGroup, HuntResult, Shrunk } from './hunt-result.ts';
 
-/** Each new group also gets its recipe as `shrunk`, for programs that predate recipes. */
+/** Each new group also gets its recipe as `shrunk`, like a group of simulated runs. */
 export function addRecipes(
   groups: readonly FailureGroup[],
   diagnosis: DiagnosisResult | undefined,

@@ -38,7 +38,7 @@ export interface HuntResult {
   readonly runs: Readonly<Record<RunClass, number>>;
   /** The groups by status, in the order of `GroupStatus`, and then by the time of their first run. */
   readonly groups: readonly FailureGroup[];
-  /** The recipes for the new failures of real clusters. It is absent if there were none, and in older results. */
+  /** The recipes for the new failures of real clusters. It is absent if there were none. */
   readonly diagnosis?: DiagnosisResult;
   /** The signatures in `--known` that did not occur. */
   readonly knownNotSeen: readonly string[];
@@ -148,17 +148,17 @@ export interface Coverage {
   /** The number of successful operations. */
   readonly operations: number;
   readonly faults: { readonly injected: number; readonly effective: number };
-  /** The number of pairs of an effective fault and a workload that was checked during it. Older results lack it. */
-  readonly exposures?: number;
-  /** How often concurrent compare-and-sets expected the same current value. Older results lack it. */
-  readonly races?: number;
+  /** The number of pairs of an effective fault and a workload that was checked during it. */
+  readonly exposures: number;
+  /** How often concurrent compare-and-sets expected the same current value. */
+  readonly races: number;
   /** Whether the hunt was meant to inject faults. It then cannot pass on its runs without faults alone. */
   readonly needsFaults?: boolean;
-  /** The kinds of faults that the user named, each of which must take effect in some run. Older results lack them. */
+  /** The kinds of faults that the user named, each of which must take effect in some run. */
   readonly namedFaults?: readonly string[];
-  /** The default faults that the runtime could not inject, and without which a pass is weak. Older results lack them. */
+  /** The default faults that the runtime could not inject, and without which a pass is weak. */
   readonly unsupportedFaults?: readonly OwedFault[];
-  /** What the target declares. A pass is weak unless its runs have tested all of it. Older results lack it. */
+  /** What the target declares. A pass is weak unless its runs have tested all of it. */
   readonly declared?: readonly Declaration[];
   /** The number of runs that a pass needs, if it is not the usual one. */
   readonly minRuns?: number;

@@ -199,7 +199,7 @@ test('a pass is weak until some shard has injected the partitions that another c
     /\(weak\)\n +No partition could be injected/,
   );
   expect(huntPage(weak)).toContain('No partition could be injected (use Docker).');
-  // The results of earlier versions have no unsupported faults.
+  // The first shard lists no unsupported faults.
   expect(mergeHunts([shard(2, PASSED), weak], [])).toMatchObject(weakness);
   const partitioned = shard(2, { ...PASSED, features: { fault: ['partition:one'] } });
   for (const results of [[weak, partitioned], [weak]])

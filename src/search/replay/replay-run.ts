@@ -50,7 +50,7 @@ export async function replayRun(
   // The replay becomes the latest run, which `hermes diagram` draws by default.
   const trace = options.trace ?? (existsSync(directory.trace) && 'if possible');
   // The plan does not record `--stop-on-violation`, but the trace of a simulated run depends on it.
-  const stopOnViolation = plan.sim !== undefined && results?.seen?.stopped === true;
+  const stopOnViolation = plan.sim !== undefined && results?.onlineViolation?.stopped === true;
   const runOptions = { ...options, store, plan, trace, stopOnViolation };
   const result = await fuzzRun(setup, plan.seed, runOptions, observer);
   // An exact run gets here only with another target, whose history is expected to differ.

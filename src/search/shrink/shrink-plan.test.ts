@@ -24,6 +24,7 @@ function operation(i: number): PlannedOperation {
 
 const plan: ExplicitPlan = {
   format: 'hermes-plan/1',
+  revision: 0,
   version: '1',
   commit: '',
   seed: 1,

@@ -15,7 +15,7 @@ import { replaceDirectory } from '../../history/replace-directory.ts';
 import { runDirectory } from '../../history/store.ts';
 import { writeAtomically } from '../../history/write-atomically.ts';
 import { BestEffort } from '../../runner/run/best-effort.ts';
-import { readDocument, readRunToRepeat } from '../../runner/run/read-run.ts';
+import { readPlan, readRunToRepeat } from '../../runner/run/read-run.ts';
 import { requireReplayable } from '../../extensions/restore-request.ts';
 import { searchReal } from './search-real.ts';
 import { type ExplicitPlan, makeExplicit, sizeOf } from '../trials/explicit-plan.ts';
@@ -80,7 +80,7 @@ async function finish(
     );
   }
   const usualDir = join(run.dir, 'shrunk');
-  const earlier = await readDocument<Partial<ExplicitPlan>>(runDirectory(usualDir).plan);
+  const earlier = await readPlan(runDirectory(usualDir).plan);
   // A search that ends early must not replace the result of a longer one.
   const isLarger = earlier !== undefined && countSteps(best) > countSteps(earlier);
   const presentation = await writeResult(

@@ -34,14 +34,15 @@ const MIN_SUCCESSES = 10;
 
 export function classifyTrial(expected: Expectation, run: FuzzResult): TrialResult {
   const { plan, history, results, directory } = run;
-  const { anomalies, faults, seen, durationMs } = results;
+  const { anomalies, faults, onlineViolation, durationMs } = results;
   const signatures = selectAnomalies(anomalies, expected).map(getSignature);
   if (signatures.length > 0) {
     const started = faults.filter(({ startMs }) => startMs !== null).length;
     const size = { ...sizeOf(makeExplicit(plan, history.events)), faults: started };
     return { outcome: 'failed', dir: directory.dir, signatures, durationMs, size };
   }
-  const isCutShort = seen?.stopped === true || anomalies.some(({ type }) => type === 'crash');
+  const isCutShort =
+    onlineViolation?.stopped === true || anomalies.some(({ type }) => type === 'crash');
   const [ineffective] = findMissingFaults(oweKinds(expected.faults), listEffects(faults));
   const missedSteps = hasStepTriggers(expected.faults) && checkDiskSteps(faults);
   const why =

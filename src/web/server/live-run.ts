@@ -4,7 +4,7 @@ import type { HistoryEvent, NemesisEvent } from '../../history/event.ts';
 import { runDirectory } from '../../history/store.ts';
 import { formatFault } from '../../nemesis/fault-text.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
-import { readDocument } from '../../runner/run/read-run.ts';
+import { readPlan } from '../../runner/run/read-run.ts';
 
 export interface RunProgress {
   /** The numbers of operations invoked so far and planned in total. */
@@ -36,7 +36,7 @@ export class LiveRun {
   constructor(dir: string) {
     const { history, plan } = runDirectory(dir);
     this.#path = history;
-    this.#plan = readDocument(plan);
+    this.#plan = readPlan(plan);
   }
 
   /** Reads the new part of the history and returns the progress. Concurrent calls share one read. */

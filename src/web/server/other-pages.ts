@@ -11,7 +11,7 @@ import type { StoredRun } from './stored-runs.ts';
 export interface LoadedRun {
   readonly run: StoredRun;
   readonly plan: Plan | undefined;
-  /** The run's results. Runs from older versions may lack some fields. */
+  /** The run's results, of which a damaged file may lack any field. */
   readonly results: Partial<Results> | undefined;
   readonly hasChart: boolean;
 }

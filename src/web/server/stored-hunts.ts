@@ -2,6 +2,7 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { HUNT_FILES, HUNT_FORMAT, type HuntResult } from '../../search/hunt/hunt-result.ts';
+import { migrateHunt } from '../../search/hunt/migrate-hunt.ts';
 import { readDocument } from '../../runner/run/read-run.ts';
 import { type Html, html } from '../../report/html/html.ts';
 import { table } from '../../report/html/tables.ts';
@@ -32,7 +33,7 @@ export async function huntList(store: string): Promise<Html | undefined> {
 }
 
 async function huntRow(store: string, id: string): Promise<Html[]> {
-  const result = await readDocument<HuntResult>(join(store, id, HUNT_FILES.result));
+  const result = await readDocument(join(store, id, HUNT_FILES.result), migrateHunt);
   try {
     if (result?.format === HUNT_FORMAT) return cells(id, result);
   } catch {

@@ -5,8 +5,7 @@ import { jepsenRuns } from '../../history/jepsen-store.ts';
 import { runDirectory, runsIn } from '../../history/store.ts';
 import { type StoredRunSummary, summarizeStoredRun } from '../../kv/replay/stored-runs.ts';
 import { summarizeAnomalies } from '../../report/verdict-text.ts';
-import { readDocument } from '../../runner/run/read-run.ts';
-import type { Results } from '../../runner/run/results.ts';
+import { readResults } from '../../runner/run/read-run.ts';
 
 export interface StoredRun extends StoredRunSummary {
   /** The run's slash-separated path in the store, such as `rmw/20261222T201357Z-2`. */
@@ -57,7 +56,7 @@ export class StoredRuns {
 }
 
 async function readFailure(dir: string): Promise<string | undefined> {
-  const { anomalies } = (await readDocument<Partial<Results>>(runDirectory(dir).results)) ?? {};
+  const { anomalies } = (await readResults(runDirectory(dir).results)) ?? {};
   return Array.isArray(anomalies) ? summarizeAnomalies(anomalies) : undefined;
 }
 

@@ -5,7 +5,7 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { readFileSync, readlinkSync } from 'node:fs';
 
-/** Matches the names of a sandbox's objects. The group is the name of the sandbox, which is shorter in older releases. */
+/** Matches the names of a sandbox's objects. The group is the name of the sandbox, whose short form does not identify its creator. */
 export const SANDBOX_OBJECT = /^(hermes_sql_(?:[\da-f]{12}|[\da-f]{21}))(?:_shadow|_\d+)?$/;
 const PREFIX = `hermes_sql_${createHash('sha256').update(identifyPidNamespace()).digest('hex').slice(0, 9)}`;
 

@@ -3,7 +3,7 @@
  * + 1 opens when view e is known.
  */
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
-import { type View, includesRef, isHeir, isMember, isSweep, listMemberIds } from '../membership.ts';
+import { type View, includesRef, isHeir, isMember, listMemberIds } from '../membership.ts';
 import { type Acceptor, accept, openSlot, promise } from '../paxos/acceptor.ts';
 import { type Ballot, NO_BALLOT, compareBallots } from '../paxos/ballot.ts';
 import { newProposal, onAccepted, onPromise, pendingAcceptors } from '../paxos/proposer.ts';

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { nextView, sweepView } from '../next-view.ts';
 import { MAX_RECORDS } from './agreement.ts';
 import { type IsolatedNode, TIMING, ref } from './isolated-node.case.ts';
-import { member, one, without, zero } from './member.case.ts';
+import { member, one, without } from './member.case.ts';
 import type { SweepPhase } from './messages.ts';
 import { newSweep } from './sweep.ts';
 

@@ -54,7 +54,7 @@ test('a large snapshot holds the store as it was, whatever changes while its chu
     const state = finishSnapshot(arriving as IncomingSnapshot, format);
     expect(state?.more).toEqual({ seed });
     expect(canonicalText(state?.store) === expected).toBe(true);
-    // A node decodes the whole snapshot at once when it starts, and so does an older build that receives it.
+    // A node decodes the whole snapshot at once when it starts.
     expect(canonicalText(readStore(new Reader(toBytes(bytes), 1))) === expected).toBe(true);
   }
 });
