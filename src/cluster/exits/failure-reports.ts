@@ -103,6 +103,11 @@ export function isPanic(pattern: RegExp, report: Log): boolean {
   return pattern !== GO_FATAL_ERROR || hasGoroutines(report);
 }
 
+/** Returns whether a line is PostgreSQL's report that a backend has aborted, which follows that backend's own panic. */
+export function isAbortNotice(line: string): boolean {
+  return /\(PID \d+\) was terminated by signal 6\b/.test(line);
+}
+
 export function hasGoroutines(report: Log): boolean {
   return report.some((line) => /^goroutine \d+ /.test(line));
 }

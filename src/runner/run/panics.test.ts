@@ -99,6 +99,18 @@ test('an injected disk error explains a panic that follows it closely', async ()
   expect(await find(cause + 'serving\n'.repeat(30) + panic, true)).toMatchObject({ line: 32 });
 });
 
+test('a disk error explains the one abort that follows the panic of a PostgreSQL backend', async () => {
+  const panic = 'PANIC:  could not write to log file 0011: No space left on device\n';
+  const others = 'FATAL:  sorry, too many clients already\n'.repeat(150);
+  const abort = 'LOG:  server process (PID 9) was terminated by signal 6: Aborted\n';
+  expect(await find(panic + others + abort, true)).toBeUndefined();
+  expect(await find(panic + others + abort + abort, true)).toMatchObject({ line: 153 });
+  expect(await find(panic + others + 'TRAP: FailedAssertion\n' + abort, true)).toMatchObject({
+    line: 152,
+  });
+  expect(await find(others + abort, true)).toMatchObject({ line: 151 });
+});
+
 test.each([
   'SIGSEGV: segmentation violation',
   'free(): invalid pointer',

@@ -2,7 +2,12 @@
 import { given } from '../../base/given.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { formatCrash } from '../../checkers/signature.ts';
-import { EXCERPT_LINES, isBugPanic, isPanic } from '../../cluster/exits/failure-reports.ts';
+import {
+  EXCERPT_LINES,
+  isAbortNotice,
+  isBugPanic,
+  isPanic,
+} from '../../cluster/exits/failure-reports.ts';
 import { findPanicDetail } from './panic-detail.ts';
 
 export interface Panic {
@@ -46,13 +51,17 @@ export async function findPanic(
   { hadDiskError = false, isExcused = () => false }: PanicExcuses = {},
 ): Promise<Panic | undefined> {
   const reports: Report[] = [];
+  let previous: Report | undefined;
   let diskErrorLine = -Infinity;
   let line = 0;
   for await (const text of log) {
     line += 1;
     const pattern = patterns.find((each) => text.search(each) >= 0);
-    if (pattern !== undefined)
-      reports.push({ pattern, line, lines: [], isExcused: isExcused(text) });
+    if (pattern !== undefined) {
+      const isExplained = isExcused(text) || repeatsExcused(text, previous);
+      previous = { pattern, line, lines: [], isExcused: isExplained };
+      reports.push(previous);
+    }
     if (hadDiskError && DISK_ERROR.test(text)) diskErrorLine = line;
     for (const report of reports) {
       const isInExcerpt = report.lines.push(text.slice(0, MAX_LINE_LENGTH)) <= EXCERPT_LINES;
@@ -68,6 +77,12 @@ export async function findPanic(
   if (report === undefined) return undefined;
   const excerpt = report.lines.slice(0, EXCERPT_LINES);
   return { node, line: report.line, excerpt, ...given({ detail: findPanicDetail(report.lines) }) };
+}
+
+/** Other processes may log any number of lines between a panic and the notice of its abort. */
+function repeatsExcused(text: string, previous: Report | undefined): boolean {
+  const [first = ''] = previous?.lines ?? [];
+  return isAbortNotice(text) && previous?.isExcused === true && !isAbortNotice(first);
 }
 
 function isFailure({ pattern, lines, isExcused }: Report): boolean {
