@@ -232,7 +232,8 @@ function program({ name, places = [], password = '' }: NodeInfo, synchronous: bo
     listen_addresses: self.host,
     port: self.ports['client'],
     unix_socket_directories: '',
-    max_connections: 50,
+    // The runs of a hunt share a cluster, and a partition leaves the backends of their closed connections behind.
+    max_connections: 200,
     shared_buffers: '32MB',
     wal_retrieve_retry_interval: '200ms',
     // Each conflict would otherwise log its statement, which with large values adds a gigabyte per minute.
