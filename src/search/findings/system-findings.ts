@@ -83,6 +83,19 @@ export const UNREPRODUCED_BUGS: readonly KnownAnomaly[] = [
     source: 'https://github.com/etcd-io/etcd/issues/19179',
   },
   {
+    name: 'etcd#18810',
+    system: 'etcd 3.5.16',
+    status: 'bug',
+    scope: {
+      systems: ['etcd'],
+      anomalies: ['crash', 'panic'],
+      explanation: 'nil pointer dereference @ go.etcd.io/bbolt',
+      fixedIn: ['3.4.35', '3.5.17'],
+      faults: ['disk'],
+    },
+    source: 'https://github.com/etcd-io/etcd/issues/18810',
+  },
+  {
     name: 'nats-rejected-write',
     system: 'NATS 2.9.10 and 2.15.1',
     status: 'bug',
