@@ -5,6 +5,8 @@ import type { Trap } from './disk-steps.ts';
 export interface DiskFailures {
   /** The error with which writes fail. */
   readonly write?: 'ENOSPC' | 'EIO';
+  /** Whether writes within a file's size still succeed, as they do on a full disk without copy-on-write. */
+  readonly sparesOverwrites?: boolean;
   /** The error with which fsyncs fail. */
   readonly sync?: 'EIO';
   readonly syncDelayMs?: number;

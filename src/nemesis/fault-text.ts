@@ -145,6 +145,7 @@ function formatParams(params: Fault['params']): string {
     periodMs: (x) => `every ${x} ms`,
     ratePpm: (x) => `${x > 0 ? '+' : ''}${x} ppm`,
     torn: (x) => (x === 1 ? 'with torn writes' : ''),
+    onGrowth: (x) => (x === 1 ? 'for growing files' : ''),
     onSync: (x) => (x === 1 ? 'on fsync' : 'on write'),
   };
   return Object.entries(params)

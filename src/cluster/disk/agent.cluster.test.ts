@@ -257,6 +257,16 @@ print(os.stat('own/socket')[4:6], os.access('private', os.R_OK), len(set(os.list
     expect(await output(namespace.python(script))).toBe('(999, 998) False 301');
   });
 
+  test('a full disk that spares overwrites fails only the writes that extend a file', async () => {
+    write('existing', 'data');
+    await fail({ write: 'ENOSPC', sparesOverwrites: true });
+    write('existing', 'same', { flag: 'r+' });
+    expect(() => write('existing', 'longer', { flag: 'r+' })).toThrow('ENOSPC');
+    expect(() => write('created', 'data')).toThrow('ENOSPC');
+    expect(await fail({})).toMatchObject({ writesFailed: 2 });
+    expect(read('existing')).toBe('same');
+  });
+
   test('fails writes and fsyncs, and a failed fsync makes nothing durable', async () => {
     for (const errno of ['ENOSPC', 'EIO'] as const) {
       await fail({ write: errno });

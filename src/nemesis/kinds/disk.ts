@@ -136,9 +136,10 @@ function* cutPowerBeforeSync(
   yield* send({ op: 'trap', wasKilled: true });
 }
 
-function listFailures(shape: string, { onSync, delayMs = 100 }: Params): DiskFailures {
+function listFailures(shape: string, { onSync, onGrowth, delayMs = 100 }: Params): DiskFailures {
   if (shape === 'slow') return { syncDelayMs: delayMs };
-  if (shape === 'full') return { write: 'ENOSPC' };
+  if (shape === 'full')
+    return { write: 'ENOSPC', ...(onGrowth === 1 && { sparesOverwrites: true }) };
   if (shape === 'eio') return onSync === 1 ? { sync: 'EIO' } : { write: 'EIO' };
   throw new Error(`disk has no shape "${shape}"`);
 }

@@ -41,8 +41,9 @@ export class FailureInjector {
     return counts;
   }
 
-  checkWrite({ pid }: FuseRequest): Response {
+  checkWrite({ pid }: FuseRequest, isOverwrite = false): Response {
     if (this.#failures.write === undefined || pid === this.#agentPid) return OK;
+    if (isOverwrite && this.#failures.sparesOverwrites) return OK;
     this.#counts.writesFailed += 1;
     return constants.errno[this.#failures.write];
   }

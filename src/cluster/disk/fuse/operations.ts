@@ -116,10 +116,12 @@ export function createOperations(fs: FileSystem, failures: FailureInjector): Ope
     },
     read: (request, inode) => inode.contents.read(request.u64(8), request.u32(16)),
     write: (request, inode) => {
-      // The writeback of a mapped page has no caller that could see the error.
-      const errno = request.u32(20) & FUSE_WRITE_CACHE ? OK : failures.checkWrite(request);
-      if (errno !== OK) return errno;
       const length = request.u32(16);
+      const isOverwrite = request.u64(8) + length <= inode.size;
+      // The writeback of a mapped page has no caller that could see the error.
+      const errno =
+        request.u32(20) & FUSE_WRITE_CACHE ? OK : failures.checkWrite(request, isOverwrite);
+      if (errno !== OK) return errno;
       const isDirect = (request.u32(32) & constants.O_DIRECT) !== 0;
       fs.write(inode, request.u64(8), request.body.subarray(40, 40 + length), { isDirect });
       return struct([], [length, 0]);
