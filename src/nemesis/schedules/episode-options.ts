@@ -31,6 +31,11 @@ export interface EpisodeOptions {
   readonly needsRejoinTime: boolean;
   /** If set, the system tolerates only one fault at a time, and may take this long to settle before each. */
   readonly settleNs: number | undefined;
+  /**
+   * Whether the faults skip that wait to keep a run short, because a removed replica takes seconds to rejoin. That is
+   * safe only for a store that logs its data and keeps a majority of copies by itself.
+   */
+  readonly overlapsRejoin: boolean;
   /** Whether faults must not overlap for another reason. */
   readonly isSerial: boolean;
   /** Whether the faults keep their planned times, because the run has its own load or orders them itself. */

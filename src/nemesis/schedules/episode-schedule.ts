@@ -149,11 +149,13 @@ function drawEpisodes(
     const fault = { ...drawFault(random, shape, style, options, isRequired), ...trigger };
     // The next fault of the episode may then find the node in its recovery.
     const interrupts = fault.kind === 'kill' && durable && !isLast && !options.isTimed;
+    // The leader may still be rejoining, and each further fault would delay that.
+    const sparesLeader = options.overlapsRejoin && fault.kind === 'disk';
     return {
       fault: interrupts && !isRolling(fault) ? { ...fault, awaitsRestart: false } : fault,
       name: shape.pauses ? PAUSED_ISOLATION : shape.kind,
       isRequired,
-      seeksLeader: isRequired || random.chance(variation.leaderQuarters, 4),
+      seeksLeader: !sparesLeader && (isRequired || random.chance(variation.leaderQuarters, 4)),
     };
   };
   const drawEpisode = (): Action[] => {
@@ -237,7 +239,7 @@ function addInserted(
   shapes: readonly Shape[],
   plan: EpisodePlan,
   isFirst: boolean,
-  { nodes, restarts }: EpisodeOptions,
+  { nodes, restarts, overlapsRejoin }: EpisodeOptions,
 ): Action[][] {
   const { inserted, isLimited } = plan;
   const afterRequired = 1 + episodes.findLastIndex((each) => each.some((one) => one.isRequired));
@@ -246,6 +248,8 @@ function addInserted(
   if (!isFirst || !crashes || !shapes.some((shape) => shape.kind === 'kill')) return all;
   // Waits leave time for only half of the episodes that fill a limit.
   const third = Math.floor(episodes.length / (isLimited ? 6 : 3));
+  // A system may delay the readmission of nodes that the handovers have removed repeatedly, until it restarts.
+  const preceding = overlapsRejoin ? 1 : third;
   const kind = hasAddedPowerLoss(plan) ? 'power' : 'kill';
   const crash = {
     ...nodeSelection(nodes, restarts ? { defaults: 1 } : {}),
@@ -254,7 +258,7 @@ function addInserted(
   } as const;
   const fault = { ...crash, id: 0, atNs: 0, forNs: RESTART_NS };
   const unscripted = all.findIndex(([first]) => first?.offsetNs === undefined);
-  all[Math.max(unscripted, third - 1, isLimited ? afterRequired - 1 : 0)]?.push({
+  all[Math.max(unscripted, preceding - 1, isLimited ? afterRequired - 1 : 0)]?.push({
     fault,
     name: restarts ? RESTART : kind,
   });
@@ -269,7 +273,8 @@ function layOut(
   { fromNs, lengthNs, isLimited }: EpisodePlan,
   options: EpisodeOptions,
 ): Fault[] {
-  const { variation, failoverNs, intervalNs, settleNs, isTimed } = options;
+  const { variation, failoverNs, intervalNs, isTimed } = options;
+  const settleNs = options.overlapsRejoin ? undefined : options.settleNs;
   const endNs = isLimited ? fromNs + lengthNs : Infinity;
   const deadlineNs = Math.round(
     endNs - Math.min(END_FAILOVERS * failoverNs, MAX_END_SHARE * lengthNs),

@@ -123,6 +123,7 @@ export function planEpisodes(
     // After handovers, each fault waits until every node serves again.
     needsRejoinTime: mayLoseData && (external || isTimed) && handovers?.data !== 'memory',
     settleNs: isFragile ? planSettleNs(failoverNs) : undefined,
+    overlapsRejoin: isFragile && real && durable && !external && request.timeLimitS === undefined,
     isSerial: intervalS !== undefined || nemesisAfter !== undefined,
     isTimed,
     restarts: omittedActions[RESTART] === undefined && !drawsAllKinds(preset),
