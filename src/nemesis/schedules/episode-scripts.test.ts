@@ -63,6 +63,22 @@ describe('a plain run', () => {
     expect(plans.map(({ caveat }) => caveat).filter(Boolean)).toEqual([]);
   });
 
+  test.each<[PlanRequest, boolean]>([
+    [{}, false],
+    [{ options: ['durable=false'] }, true],
+    [{ timeLimitS: 120 }, true],
+  ])('of Hermes with %j waits for each replica to rejoin: %s', async (flags, waits) => {
+    const actions = listActions(await planOne(flags));
+    expect(actions.some(({ settleNs }) => settleNs !== undefined)).toBe(waits);
+  });
+
+  test('has a full disk that accepts overwrites during the maintenance operation', async () => {
+    for (const plan of await planSeeds(ETCD)) {
+      const [[, error] = []] = listScripts(plan, 'disk error in maintenance');
+      expect(error).toMatchObject({ shape: 'full', params: { onGrowth: 1 } });
+    }
+  });
+
   test('without FUSE lists its disk faults as not tested', async () => {
     const capabilities = { ...SUPPORTED, disk: 'no FUSE', power: 'no FUSE' };
     const plan = await planOne(ETCD, undefined, { capabilities });
@@ -119,6 +135,22 @@ describe('a catch-up', () => {
     const faults = plans.flatMap((plan) => listScripts(plan, 'catch-up')).flat();
     expect(listShapes(faults)).toEqual(['kill:one']);
   });
+});
+
+test.each([
+  ['power:minority', 'crash under large values', 'power:minority'],
+  ['partition:one,disk:[full,eio]', 'disk error in maintenance', 'partition:one'],
+  ['kill:one,power:minority', 'catch-up', 'kill:one'],
+])('the first script of a short run with %s is the %s', async (nemesis, action, shape) => {
+  for (const plan of await planSeeds(
+    { ...ETCD, timeLimitS: 25, nemesis: [nemesis] },
+    undefined,
+    {},
+    5,
+  )) {
+    const [[first] = []] = listScripts(plan);
+    expect([first?.episode?.action, listShapes([first as Fault])]).toEqual([action, [shape]]);
+  }
 });
 
 test.each<[PlanRequest, object, string]>([

@@ -12,6 +12,7 @@ import { allowsShape, type FaultChoice } from '../nemesis.ts';
 import { retarget } from '../retarget.ts';
 import { drawFault } from './episode-faults.ts';
 import { type EpisodeOptions, WAIT_FAILOVERS } from './episode-options.ts';
+import type { Shape } from './episode-shapes.ts';
 
 export const CATCH_UP = 'catch-up';
 
@@ -54,6 +55,8 @@ const STEP_CRASHES = 5;
 const SECOND_LAG_WEIGHT = 3;
 /** Other threads and nodes continue for this long after the disk has stopped. */
 const STALL_MS = 200;
+/** This is the crash under large values of a run without kills. */
+const POWER_LOSS: Shape = { kind: 'power', shape: 'minority' };
 const DISK_ERRORS = ['full', 'eio'];
 /** This is enough for several attempts of a maintenance operation. */
 const FAILED_DISK_NS = 400e6;
@@ -86,7 +89,8 @@ export function listScripts(
     return variants.length === 0 ? [] : [{ name, draw: drawNext }];
   };
   const isReplicated = nodes.length >= 3;
-  const mayCrash = scripts.valueBytes !== undefined && select('kill').length > 0;
+  const kill: Shape = { kind: 'kill', shape };
+  const crash = [kill, POWER_LOSS].find((each) => allowsShape(choices, each));
   const errors = DISK_ERRORS.filter((error) =>
     allowsShape(choices, { kind: 'disk', shape: error }),
   );
@@ -98,17 +102,21 @@ export function listScripts(
   const first = isLimited ? variants.findIndex(({ event }) => event === 'step') : -1;
   if (first > 0) variants.unshift(...variants.splice(first, 1));
   const catchUps = cycle(CATCH_UP, variants, (each) => drawCatchUp(draw, each, isLimited));
-  const crashes = cycle('crash under large values', mayCrash ? [crashSteps] : [], (steps) =>
-    steps.map((step, i) => drawBulkCrash(draw, step, i)),
+  const crashes = cycle(
+    'crash under large values',
+    crash && scripts.valueBytes !== undefined ? [crash] : [],
+    (each) => crashSteps.map((step, i) => drawBulkCrash(draw, each, step, i)),
   );
   const failures = cycle(
     'disk error in maintenance',
-    mayFail ? random.shuffle(maintenance) : [],
-    (name) => drawFailedMaintenance(draw, name, random.pick(errors)),
+    mayFail
+      ? errors.flatMap((error) => random.shuffle(maintenance).map((name) => ({ name, error })))
+      : [],
+    ({ name, error }) => drawFailedMaintenance(draw, name, error),
   );
-  // A lagging follower may be slow to return, which a crash at a disk step would have to wait for.
+  // A disk error is brief, so a limited run has it first. A lagging follower may be slow to return, which a crash at a disk step would have to wait for.
   return isLimited
-    ? [...catchUps, ...crashes, ...failures, ...catchUps]
+    ? [...failures, ...catchUps, ...crashes, ...catchUps]
     : [...crashes, ...catchUps, ...failures];
 }
 
@@ -220,11 +228,16 @@ function drawEvents(
 }
 
 /** Large values make the leader fill its segments, so that a crash may find a record that spans two of them. */
-function drawBulkCrash(draw: Draw, step: string | undefined, turn: number): ScriptedFault {
+function drawBulkCrash(
+  draw: Draw,
+  crash: Shape,
+  step: string | undefined,
+  turn: number,
+): ScriptedFault {
   const { random, nodes, fixedLeader, scripts, failoverNs } = draw;
   const node = fixedLeader ? (nodes[0] as NodeName) : random.pick(nodes);
   const fault = {
-    ...drawOn(draw, node, ['kill'], BRIEF),
+    ...drawShapeOn(draw, node, crash, BRIEF),
     ...planBulk(draw, CRASH_BYTES),
     atNs: turn * Math.ceil(BRIEF * failoverNs),
     recoveryNs: WAIT_FAILOVERS * failoverNs,
@@ -235,25 +248,30 @@ function drawBulkCrash(draw: Draw, step: string | undefined, turn: number): Scri
 
 /**
  * A node usually exits at the first failed write to its log, which hides how its other writers handle an error. One that
- * is cut off has nothing to log, so its maintenance operation gets the error.
+ * is cut off has nothing to log, so its maintenance operation gets the error. A full disk still accepts overwrites, so the
+ * operation also gets past the flush with which it begins.
  */
 function drawFailedMaintenance(draw: Draw, maintenance: string, shape: string): ScriptedFault[] {
   const { random, nodes, failoverNs } = draw;
   const node = random.pick(nodes);
   const error = retarget(drawFault(random, { kind: 'disk', shape }, STYLE, draw), node);
+  const params = { ...error.params, ...(shape === 'full' && draw.external && { onGrowth: 1 }) };
   const atNs = Math.ceil(BRIEF * failoverNs);
   const isolation = { ...drawOn(draw, node, ['partition'], 0), forNs: atNs + FAILED_DISK_NS };
   return [
     { fault: { ...isolation, encloses: true, waitNs: 0 } },
-    { fault: { ...error, atNs, forNs: FAILED_DISK_NS, waitNs: 0, maintenance } },
+    { fault: { ...error, params, atNs, forNs: FAILED_DISK_NS, waitNs: 0, maintenance } },
   ];
 }
 
 function drawOn(draw: Draw, node: NodeName, kinds: readonly FaultKind[], length: number): Fault {
-  const { random, nodes, failoverNs } = draw;
-  const shape = { kind: random.pick(kinds), shape: nodes.length === 1 ? 'all' : 'one' };
-  const fault = drawFault(random, shape, STYLE, draw);
-  return retarget({ ...fault, forNs: Math.ceil(length * failoverNs) }, node);
+  const shape = { kind: draw.random.pick(kinds), shape: draw.nodes.length === 1 ? 'all' : 'one' };
+  return drawShapeOn(draw, node, shape, length);
+}
+
+function drawShapeOn(draw: Draw, node: NodeName, shape: Shape, length: number): Fault {
+  const fault = drawFault(draw.random, shape, STYLE, draw);
+  return retarget({ ...fault, forNs: Math.ceil(length * draw.failoverNs) }, node);
 }
 
 /** The next fault must find the node in its recovery. */

@@ -31,10 +31,12 @@ export const DISK_STEPS: Words = ['steps'];
 export const REPEATED_CRASHES: Words = ['combined', 'kill', 'power', 'disk:slow'];
 /**
  * These runs have only episodes, and few kinds to begin with, which leaves the most time for the scripted ones. The first
- * has crashes at disk steps, the second disk errors in a maintenance operation, and the third every other catch-up.
+ * has crashes at disk steps, the second crashes under large values, the third disk errors in a maintenance operation, and the
+ * last every other catch-up.
  */
 export const SCRIPTED: readonly Words[] = [
   ['kill:one', 'power:minority'],
+  ['power:minority'],
   ['partition:one', 'disk:[full,eio]'],
   ['partition:one', 'kill:one', 'restart'],
 ];

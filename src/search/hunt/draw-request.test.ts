@@ -482,6 +482,7 @@ test('the first rounds follow store-wide operations, and repeat crashes with and
   expect(firsts.slice(1)).toMatchObject([
     { nemesis: [...(space.workloads[0]?.modes[0]?.faults ?? []), 'maintenance'], args: extreme },
     { nemesis: ['kill:one', 'power:minority'], args: extreme, nodes: 3 },
+    { nemesis: ['power:minority'], args: extreme, nodes: 3 },
     { nemesis: ['partition:one', 'disk:[full,eio]'], args: extreme, nodes: 3 },
     { nemesis: ['partition:one', 'kill:one', 'restart'], args: extreme, nodes: 5 },
     { nemesis: ['sweep', 'kill'], nemesisAfter: 'compact', args: extreme },
@@ -490,7 +491,7 @@ test('the first rounds follow store-wide operations, and repeat crashes with and
     { nemesis: crashes, args: extreme },
     { valueBytes: 100_000, args },
   ]);
-  const { faults } = await planRun(firsts[5] as PlanRequest, 1, context);
+  const { faults } = await planRun(firsts[6] as PlanRequest, 1, context);
   expect(new Set(faults.map(({ kind, after }) => `${kind} ${after}`))).toEqual(
     new Set(['kill compact']),
   );

@@ -310,7 +310,7 @@ function surveyScripted(
   // The power loss only mounts the disks, without which a catch-up has its other events.
   return SCRIPTED.map((words) =>
     words.filter((word) => options.seesSteps || getKind(word) !== 'power'),
-  ).filter((words) => parseNemesis(words).every(isTolerated));
+  ).filter((words) => words.length > 0 && parseNemesis(words).every(isTolerated));
 }
 
 /** Returns undefined for a workload that the hunt does not use. One that the user named is always used. */
