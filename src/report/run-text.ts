@@ -244,7 +244,7 @@ export function describeEpisodes({ episodes }: Results): string | undefined {
   return [
     `${plural(episodes.count, 'period')} with ${plural(faults, 'random fault')}${aim}`,
     removedLeader !== undefined && `${removedLeader ? 'a' : 'no'} leader was removed`,
-    catchUps !== undefined && `${plural(catchUps, 'fault')} while a node was catching up`,
+    catchUps !== undefined && plural(catchUps, 'disturbed catch-up'),
     bulkBytes !== undefined && `${formatBytes(bulkBytes)} of large values were written`,
     2 * whileBusy < faults && `${count(faults - whileBusy)} of the faults began under a light load`,
   ]
