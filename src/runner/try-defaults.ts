@@ -10,7 +10,7 @@ import { formatStatus, quoteError } from '../cluster/exits/classify-exit.ts';
 import { type Exit, getEffect } from '../cluster/exits/assess-exit.ts';
 import type { System } from '../cluster/system.ts';
 import { type Fault, type FaultReport, restoresDefaults } from '../nemesis/fault.ts';
-import { FIRST_FRESH_KEY, sleep, withSession } from './clients/send.ts';
+import { RESERVED_KEYS, sleep, withSession } from './clients/send.ts';
 import type { StartedRun } from './fuzz-types.ts';
 import type { Obligation } from './obligations/obligation.ts';
 import type { Plan } from './plan/plan.ts';
@@ -18,8 +18,7 @@ import { checkScript, type Step } from './run/check-scripts.ts';
 import { isExpected } from './run/initial-check.ts';
 import type { TestSetup } from './setup/test-setup.ts';
 
-/** The keys below this one are reserved for the initial check. */
-const FIRST_KEY = FIRST_FRESH_KEY + 500_000;
+const FIRST_KEY = RESERVED_KEYS.trialRestart;
 const RETRY_NS = 100e6;
 
 /** Returns the setup of a run that keeps its knobs, or undefined if this run need not. After a failure, the system is unusable. */

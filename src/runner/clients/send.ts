@@ -9,6 +9,13 @@ export type Sender = Pick<System, 'nowNs' | 'at' | 'session'>;
 
 /** Workloads never use a key at or above this number, which still fits in a 32-bit column. */
 export const FIRST_FRESH_KEY = 1_000_000_000;
+/** The first key of each range that hermes writes by itself. The initial check has the keys below them. */
+export const RESERVED_KEYS = {
+  trialRestart: FIRST_FRESH_KEY + 500_000,
+  largeValues: FIRST_FRESH_KEY + 900_000,
+  finalWrite: FIRST_FRESH_KEY + 1_000_000,
+  markers: FIRST_FRESH_KEY + 2_000_000,
+} as const;
 
 /** How long a session may retry its login. The first attempt always gets its whole time. */
 const RETRY_LOGIN_NS = 2e9;

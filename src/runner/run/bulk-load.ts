@@ -8,15 +8,14 @@ import type { System } from '../../cluster/system.ts';
 import type { Target } from '../../cluster/target.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import type { FaultPhase } from '../clients/pacers.ts';
-import { FIRST_FRESH_KEY, sleep, withSession } from '../clients/send.ts';
+import { RESERVED_KEYS, sleep, withSession } from '../clients/send.ts';
 import { PayloadCodec } from '../payloads/payload-codec.ts';
 import type { PlanContext } from '../plan/plan-context.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { RunExtension } from './run-extension.ts';
 import { readFreeBytes } from './space-guard.ts';
 
-/** The keys below this one are reserved for the initial check, the trial restart and the final write. */
-const FIRST_KEY = FIRST_FRESH_KEY + 900_000;
+const FIRST_KEY = RESERVED_KEYS.largeValues;
 const WRITERS = 2;
 const MAX_RUN_BYTES = 256e6;
 /** A store may keep several copies of each value, and later runs of a hunt may use the same cluster. */

@@ -7,7 +7,7 @@ import type { NodeName } from '../../base/operation.ts';
 import type { Peek } from '../../cluster/target.ts';
 import { killsNodes } from '../../nemesis/constraints.ts';
 import type { Fault } from '../../nemesis/fault.ts';
-import { FIRST_FRESH_KEY, sleep } from '../clients/send.ts';
+import { RESERVED_KEYS, sleep } from '../clients/send.ts';
 import type { WriteTemplate } from '../clients/write-template.ts';
 import type { Plan } from '../plan/plan.ts';
 import { differ, peekCopy, showsKey } from './compare-peeks.ts';
@@ -36,8 +36,7 @@ interface Scan {
   differingKey?: number;
 }
 
-/** The keys below it are those of the initial check and the final write. */
-const FIRST_MARKER = FIRST_FRESH_KEY + 2_000_000;
+const FIRST_MARKER = RESERVED_KEYS.markers;
 const POLL_NS = 100e6;
 
 export class EpisodeComparison {

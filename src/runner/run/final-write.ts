@@ -3,7 +3,7 @@
  * applied the earlier ones, so its copy of the data can be compared with the others.
  */
 import type { NodeName, Op, Value } from '../../base/operation.ts';
-import { FIRST_FRESH_KEY, type Sender, sleep, withSession } from '../clients/send.ts';
+import { RESERVED_KEYS, type Sender, sleep, withSession } from '../clients/send.ts';
 import { toRead, type WriteTemplate } from '../clients/write-template.ts';
 import type { System } from '../../cluster/system.ts';
 import { isEmpty } from './compare-peeks.ts';
@@ -30,8 +30,7 @@ export interface FinalWrite {
   readonly failures: Readonly<Record<NodeName, string>>;
 }
 
-/** The first key for final writes. The unused keys below it are reserved for the initial check. */
-const FIRST_KEY = FIRST_FRESH_KEY + 1_000_000;
+const FIRST_KEY = RESERVED_KEYS.finalWrite;
 const RETRY_NS = 100e6;
 /**
  * A failover may undo an accepted write, so the write is repeated if it has not reached all replicas after this time.
