@@ -108,6 +108,11 @@ export function isAbortNotice(line: string): boolean {
   return /\(PID \d+\) was terminated by signal 6\b/.test(line);
 }
 
+/** Returns whether a line is the first of PostgreSQL's startup process, which begins after all earlier backends have ended. */
+export function isStartupNotice(line: string): boolean {
+  return /\bLOG: .*\bdatabase system (?:shutdown )?was /.test(line);
+}
+
 export function hasGoroutines(report: Log): boolean {
   return report.some((line) => /^goroutine \d+ /.test(line));
 }

@@ -111,6 +111,16 @@ test('a disk error explains the one abort that follows the panic of a PostgreSQL
   expect(await find(others + abort, true)).toMatchObject({ line: 151 });
 });
 
+test('a panic without a notice does not explain an abort after PostgreSQL has restarted', async () => {
+  const panic = 'PANIC:  could not write to log file 0011: No space left on device\n';
+  const abort = 'LOG:  server process (PID 9) was terminated by signal 6: Aborted\n';
+  const startup = 'LOG:  database system was interrupted; last known up at 2026-01-01\n';
+  const others = 'LOG:  checkpoint starting: time\n'.repeat(30);
+  const log = panic + abort + panic + startup + others;
+  expect(await find(log, true)).toBeUndefined();
+  expect(await find(`${log}free(): invalid pointer\n${abort}`, true)).toMatchObject({ line: 36 });
+});
+
 test.each([
   'SIGSEGV: segmentation violation',
   'free(): invalid pointer',

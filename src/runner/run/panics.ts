@@ -7,6 +7,7 @@ import {
   isAbortNotice,
   isBugPanic,
   isPanic,
+  isStartupNotice,
 } from '../../cluster/exits/failure-reports.ts';
 import { findPanicDetail } from './panic-detail.ts';
 
@@ -56,6 +57,8 @@ export async function findPanic(
   let line = 0;
   for await (const text of log) {
     line += 1;
+    // The postmaster reports only the first of several aborts, and none if it is killed, so a panic may lack its notice.
+    if (isStartupNotice(text)) previous = undefined;
     const pattern = patterns.find((each) => text.search(each) >= 0);
     if (pattern !== undefined) {
       const isExplained = isExcused(text) || repeatsExcused(text, previous);
