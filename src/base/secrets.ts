@@ -29,9 +29,13 @@ const CREDENTIAL_NAME = new RegExp(`${CREDENTIAL_ENDING}$`);
 const SECRET_NAME = new RegExp(`${SECRET_WORD}|${SECRET_ENDING}$`);
 const SECRET_FLAG = new RegExp(`^-[\\w.-]*${SECRET_ENDING}$`, 'i');
 const CREDENTIAL_FLAG = new RegExp(`^-[\\w.-]*${CREDENTIAL_ENDING}$`, 'i');
-/** The values of a switch, and the mechanisms in PostgreSQL's `--auth` and etcd's `--auth-token`. */
+/** The values of a switch, and the mechanisms in PostgreSQL's `--auth`, etcd's `--auth-token` and Java's `clientAuth`. */
 const AUTH_SETTING =
-  /^(?:on|off|yes|no|[01]|trust|reject|peer|ident|password|md5|scram-sha-256|simple|jwt(?:,.*)?)$/i;
+  /^(?:on|off|yes|no|[01]|(?:en|dis)abled|optional|required|need|want|basic|ldap|trust|reject|peer|ident|password|md5|scram-sha-256|simple|jwt(?:,.*)?)$/i;
+/** A flag such as `--no-auth` takes no value, so the next argument is not a credential. */
+const SWITCH_FLAG = /^--?(?:no|skip|disable|enable)[-_]/i;
+/** A flag with one hyphen, as in Go, may follow a switch such as `-auth`. */
+const SHORT_FLAG = /^-(?:[A-Za-z]|[a-z.-]+(?:=.*)?)$/s;
 const FLAG_WITH_VALUE = /^(-[\w.-]+)=(.+)$/s;
 const SECRET_SETTING = new RegExp(`(${SECRET_ENDING}=)([^\\s&;'"]+)`, 'gi');
 const SECRET_ARGUMENT = new RegExp(`^([\\w.-]*${SECRET_ENDING}[= ])(.+)$`, 'is');
@@ -195,7 +199,8 @@ function isSecretFlag(flag: string, value: string): boolean {
 /** Such a flag takes a token in one server and a setting in another, so only the known settings stay visible. */
 function isCredentialFlag(flag: string, value: string): boolean {
   const isSetting = AUTH_SETTING.test(value) || PLACEHOLDER.test(value);
-  return CREDENTIAL_FLAG.test(flag) && isSecretName(flag) && !isSetting;
+  const isSwitch = SWITCH_FLAG.test(flag) || SHORT_FLAG.test(value);
+  return CREDENTIAL_FLAG.test(flag) && isSecretName(flag) && !isSetting && !isSwitch;
 }
 
 /** Masks a command line that is only shown. No replay needs it, so the values that may be credentials are masked too. */
