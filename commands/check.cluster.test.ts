@@ -51,6 +51,8 @@ test.each([
   [VALID, { valid: false, anomalies: [{ type: 'panic', why: 'A panic.', operations: [] }] }, 1, 0],
   [VALID, { valid: 'unknown', reason: 'fault-not-applied', why: 'No effect.' }, 2, 0],
   [VALID, { valid: 'unknown', reason: 'time', why: 'The check timed out.' }, 0, 0],
+  [VALID, { valid: 'unknown', reason: 'nothing-to-check', why: 'Too few updates.' }, 2, 0],
+  [INVALID, { valid: 'unknown', reason: 'nothing-to-check', why: 'Too few updates.' }, 1, 1],
   [VALID, { valid: false, anomalies: [{ type: 'G2', why: 'A cycle.', operations: [] }] }, 0, 0],
   [INVALID, { valid: 'unknown', reason: 'beyond-promise', why: 'Damaged files.' }, 2, 1],
   [INVALID, { valid: 'unknown', reason: 'aborted-socket', why: 'A crash.' }, 1, 1],

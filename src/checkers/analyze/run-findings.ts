@@ -29,7 +29,6 @@ const CHECK_REASONS: ReadonlySet<UnknownReason> = new Set([
   'budget',
   'memory',
   'time',
-  'nothing-to-check',
   'not-applicable',
   'not-proved',
   'not-atomic',
@@ -91,6 +90,8 @@ function combine(verdict: Verdict, stored: StoredVerdict): Verdict {
   );
   if (ofRun.length > 0) return { ...base, valid: false, anomalies: [...ofHistory, ...ofRun] };
   if (reason === undefined || CHECK_REASONS.has(reason)) return addWeakness(verdict, stored);
+  // A run may have tested too little although its history passes, but a new check that does not pass has its own reason.
+  if (reason === 'nothing-to-check' && verdict.valid !== true) return verdict;
   if (verdict.valid === false && !EXCUSES.has(reason)) return verdict;
   return { ...base, valid: 'unknown', reason, why };
 }
