@@ -18,3 +18,23 @@ test.each([
   const names = listResemblingFindings(plan, [{ type: 'lost' }]).map(({ name }) => name);
   expect(names.includes('nats-power-loss')).toBe(resembles);
 });
+
+const NIL_TRANSACTION = 'nil pointer dereference @ go.etcd.io/bbolt.(*Tx).Bucket';
+
+test.each([
+  ['etcd', '3.4.23', 'disk', NIL_TRANSACTION, ['etcd#18810']],
+  ['etcd', '3.5.17', 'disk', NIL_TRANSACTION, []],
+  ['etcd', '3.4.23', 'kill', NIL_TRANSACTION, []],
+  [
+    'zookeeper',
+    '3.9.6',
+    'kill',
+    'The current epoch, 3, is older than the last zxid',
+    ['ZOOKEEPER-2354'],
+  ],
+  ['zookeeper', '3.8.0', 'power', 'Caused by: java.io.EOFException', ['ZOOKEEPER-2332']],
+])('a crash of %s %s under %s with "%s" resembles %j', (system, version, kind, why, names) => {
+  const plan = { system, build: { version }, workload: {}, faults: [{ kind }] } as unknown as Plan;
+  const findings = listResemblingFindings(plan, [{ type: 'crash', why }]);
+  expect(findings.map(({ name }) => name)).toEqual(names);
+});

@@ -71,6 +71,32 @@ export const UNREPRODUCED_BUGS: readonly KnownAnomaly[] = [
     source: 'https://github.com/apache/zookeeper/pull/2254',
   },
   {
+    name: 'ZOOKEEPER-2354',
+    system: 'ZooKeeper 3.8.0 and 3.9.6',
+    status: 'bug',
+    scope: {
+      systems: ['zookeeper'],
+      anomalies: ['crash'],
+      explanation: 'is older than the last zxid',
+      unfixedIn: '3.9.6',
+      faults: ['kill', 'power'],
+    },
+    source: 'https://github.com/apache/zookeeper/pull/1109',
+  },
+  {
+    name: 'ZOOKEEPER-2332',
+    system: 'ZooKeeper 3.8.0 and 3.9.6',
+    status: 'bug',
+    scope: {
+      systems: ['zookeeper'],
+      anomalies: ['crash'],
+      explanation: 'java.io.EOFException',
+      unfixedIn: '3.9.6',
+      faults: ['kill', 'power'],
+    },
+    source: 'https://github.com/apache/zookeeper/pull/2141',
+  },
+  {
     name: 'etcd#19179',
     system: 'etcd 3.4.35',
     status: 'bug',
