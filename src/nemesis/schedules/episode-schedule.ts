@@ -158,11 +158,14 @@ function drawEpisodes(
       seeksLeader: !sparesLeader && (isRequired || random.chance(variation.leaderQuarters, 4)),
     };
   };
+  const isIncomplete = (): boolean => required.length > 0;
   const drawEpisode = (): Action[] => {
-    const length = settleNs === undefined ? random.between(1, MAX_FAULTS_PER_EPISODE) : 1;
+    // Further faults would take the time of the first script, which waits for the required kinds.
+    const delaysScript = plan.isLimited && scripts.length > 0 && isIncomplete();
+    const isSingle = settleNs !== undefined || delaysScript;
+    const length = isSingle ? 1 : random.between(1, MAX_FAULTS_PER_EPISODE);
     return Array.from({ length }, (_, i) => drawAction(i === length - 1));
   };
-  const isIncomplete = (): boolean => required.length > 0;
   let turn = 0;
   // Once each required kind has occurred, every other episode is scripted.
   const alternate = (): Action[] => {

@@ -96,7 +96,7 @@ export function listScripts(
   );
   const mayFail = isReplicated && select('partition').length > 0 && errors.length > 0;
   // A run that fills a time limit has the time for further attempts.
-  const crashSteps = isLimited ? [NEW_FILE, undefined, NEW_FILE] : [NEW_FILE];
+  const crashSteps = isLimited ? [NEW_FILE, NEW_FILE, NEW_FILE, undefined] : [NEW_FILE];
   const variants = isReplicated ? random.shuffle(listVariants(draw)) : [];
   // A round of a hunt may have time for only one catch-up, and other rounds lack the disks for this variant.
   const first = isLimited ? variants.findIndex(({ event }) => event === 'step') : -1;
