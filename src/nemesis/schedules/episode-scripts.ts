@@ -59,7 +59,7 @@ const STALL_MS = 200;
 const POWER_LOSS: Shape = { kind: 'power', shape: 'minority' };
 const DISK_ERRORS = ['full', 'eio'];
 /** This is enough for several attempts of a maintenance operation. */
-const FAILED_DISK_NS = 400e6;
+const FAILED_DISK_NS = 1e9;
 /** The scripts set their own lengths. */
 const STYLE = { lengths: [1], strength: 1 };
 const LAG_BYTES = 4e6;
@@ -199,7 +199,7 @@ function drawEvents(
   node: NodeName,
   other: NodeName,
 ): ScriptedFault[] {
-  const { random, select, nodes, fixedLeader, failoverNs, maintenance, triggers } = draw;
+  const { random, select, nodes, fixedLeader, failoverNs, maintenance } = draw;
   const delayNs = Math.round(random.pick(DELAYS) * failoverNs);
   if (event === 'step') {
     const offset = random.below(STEP_STRIDE);
@@ -211,10 +211,8 @@ function drawEvents(
   const outages = select('kill', 'restart', 'partition');
   if (event === 'maintenance') {
     // The operation is repeated until the node serves an update, which shows that it has caught up.
-    const wait = triggers[0] !== undefined && { after: triggers[0], afterOnNode: true };
-    const fault = { ...drawOn(draw, node, outages, BRIEF), ...wait, atNs: delayNs };
-    const waitNs = WAIT_FAILOVERS * failoverNs;
-    return [{ fault: { ...fault, waitNs, maintenance: random.pick(maintenance) } }];
+    const fault = { ...drawOn(draw, node, outages, BRIEF), ...awaitUpdate(draw), atNs: delayNs };
+    return [{ fault: { ...fault, maintenance: random.pick(maintenance) } }];
   }
   return Array.from({ length: TIMED_EVENTS }, (_, i): ScriptedFault => {
     if (event === 'restart') {
@@ -259,7 +257,8 @@ function drawFailedMaintenance(draw: Draw, maintenance: string, shape: string): 
   const atNs = Math.ceil(BRIEF * failoverNs);
   const isolation = { ...drawOn(draw, node, ['partition'], 0), forNs: atNs + FAILED_DISK_NS };
   return [
-    { fault: { ...isolation, encloses: true, waitNs: 0 } },
+    // A node that is still recovering from an earlier fault would not perform the operation.
+    { fault: { ...isolation, ...awaitUpdate(draw), encloses: true } },
     { fault: { ...error, params, atNs, forNs: FAILED_DISK_NS, waitNs: 0, maintenance } },
   ];
 }
@@ -272,6 +271,12 @@ function drawOn(draw: Draw, node: NodeName, kinds: readonly FaultKind[], length:
 function drawShapeOn(draw: Draw, node: NodeName, shape: Shape, length: number): Fault {
   const fault = drawFault(draw.random, shape, STYLE, draw);
   return retarget({ ...fault, forNs: Math.ceil(length * draw.failoverNs) }, node);
+}
+
+/** Returns the members with which a fault waits until its node serves an update. */
+function awaitUpdate({ triggers: [after], failoverNs }: Draw): Partial<Fault> {
+  const waitNs = WAIT_FAILOVERS * failoverNs;
+  return after === undefined ? { waitNs } : { waitNs, after, afterOnNode: true };
 }
 
 /** The next fault must find the node in its recovery. */
