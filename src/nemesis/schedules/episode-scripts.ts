@@ -239,7 +239,9 @@ function drawBulkCrash(
     ...planBulk(draw, CRASH_BYTES),
     atNs: turn * Math.ceil(BRIEF * failoverNs),
     recoveryNs: WAIT_FAILOVERS * failoverNs,
-    ...(scripts?.seesSteps && { atStep: given({ step, stallMs: STALL_MS }) }),
+    // A step would have to wait until every node has rejoined.
+    ...(scripts?.seesSteps &&
+      !draw.overlapsRejoin && { atStep: given({ step, stallMs: STALL_MS }) }),
   };
   return { fault, seeksLeader: true };
 }
