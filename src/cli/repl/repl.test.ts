@@ -17,7 +17,7 @@ beforeEach(async () => {
   // Socket paths have a short length limit.
   state = mkdtempSync('/tmp/hermes-r-');
   process.env['HERMES_STATE'] = state;
-  targetKind = 'hermes';
+  targetKind = 'replica';
   mkdirSync(join(state, 'lab'));
   servers = [
     await listen(join(state, 'lab', 'control.sock'), (socket) => {
