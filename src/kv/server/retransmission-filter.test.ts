@@ -1,8 +1,14 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { Writer } from '../../base/bytes.ts';
+import { Reader, Writer } from '../../base/bytes.ts';
+import { beginFrame, endFrame, FrameReader, LINK_KIND } from '../../cluster/wire/frames.ts';
+import { Reassembler } from './fragments.ts';
 import { RetransmissionFilter } from './retransmission-filter.ts';
 import { SendQueue } from './send-queue.ts';
+
+function readId(bytes: Uint8Array, at: number): number {
+  return Buffer.from(bytes.subarray(at, at + 4)).readUInt32LE();
+}
 
 /** One side of a connection, which tracks the messages that the peer has not acknowledged. */
 class Sender {
@@ -11,14 +17,19 @@ class Sender {
   /** The ids of the messages that are queued or unacknowledged. */
   readonly held = new Set<number>();
   readonly #pings: { readonly atUs: number; readonly ids: readonly number[] }[] = [];
+  readonly #reassembler = new Reassembler();
   #written: number[] = [];
   #nowUs = 0;
 
   send(id: number, length: number): void {
-    const frame = Buffer.alloc(length);
-    frame.writeUInt32LE(length);
-    frame.writeUInt32LE(id, 4);
-    if (this.queue.tryReserve(length)) this.#written.push(id);
+    const w = new Writer();
+    const start = beginFrame(w);
+    const payload = Buffer.alloc(length);
+    payload.writeUInt32LE(id);
+    w.raw(payload);
+    endFrame(w, start, LINK_KIND.ping);
+    const frame = Buffer.from(w.view());
+    if (this.queue.tryReserve(frame.length)) this.#written.push(id);
     else if (!this.queue.push(frame)) return;
     this.held.add(id);
     this.#flush();
@@ -63,8 +74,12 @@ class Sender {
     const w = new Writer();
     this.queue.drain(w);
     const bytes = Buffer.from(w.view());
-    for (let at = 0; at < bytes.length; at += bytes.readUInt32LE(at))
-      this.#written.push(bytes.readUInt32LE(at + 4));
+    new FrameReader((kind, frame, start, end) => {
+      if (kind !== LINK_KIND.fragment) return void this.#written.push(readId(frame, start));
+      const message = this.#reassembler.add(new Reader(frame, start, end));
+      if (typeof message !== 'string')
+        new FrameReader((_, whole, at) => void this.#written.push(readId(whole, at))).push(message);
+    }).push(bytes);
   }
 }
 
