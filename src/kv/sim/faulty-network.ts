@@ -69,6 +69,9 @@ export interface FaultyNetworkOptions {
   readonly nowUs: () => number;
 }
 
+/** A link with a limited rate drops what would wait longer, because its backlog would otherwise outlast the fault. */
+const MAX_BACKLOG_US = 1_000_000;
+
 export class FaultyNetwork implements NetworkModel {
   readonly #options: FaultyNetworkOptions;
   readonly #random: Random;
@@ -261,6 +264,7 @@ export class FaultyNetwork implements NetworkModel {
       if (effect.kind === 'delay') atUs += Math.round(sampleDelayMs(active.random, effect) * 1000);
       else if (effect.kind === 'rate') {
         const linkFreeUs = Math.max(this.#busyUntil.get(link) ?? 0, nowUs);
+        if (linkFreeUs - nowUs > MAX_BACKLOG_US) return undefined;
         const us = (this.#options.sizeOf(message) / effect.bytesPerMs) * 1000;
         this.#busyUntil.set(link, linkFreeUs + us);
         atUs = Math.max(atUs, Math.round(linkFreeUs + us));
