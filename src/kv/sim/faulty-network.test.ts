@@ -4,6 +4,7 @@ import type { Fault } from '../../nemesis/fault.ts';
 import { FaultyNetwork, type FaultyNetworkOptions } from './faulty-network.ts';
 
 test('a link with a limited rate drops the messages that would wait over a second', () => {
+  // The options and the fault have only the fields that a rate-limited link reads.
   const options = {
     conditions: { link: { us: [100, 0], slow: [0, 1], slowFactor: 1 } },
     random: random(1),

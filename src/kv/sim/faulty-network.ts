@@ -69,7 +69,7 @@ export interface FaultyNetworkOptions {
   readonly nowUs: () => number;
 }
 
-/** A link with a limited rate drops what would wait longer, because its backlog would otherwise outlast the fault. */
+/** A rate-limited link drops the messages that would wait longer than this, so that its backlog does not outlast the fault. */
 const MAX_BACKLOG_US = 1_000_000;
 
 export class FaultyNetwork implements NetworkModel {

@@ -32,7 +32,7 @@ export interface EpisodeOptions {
   /** If set, the system tolerates only one fault at a time, and may take this long to settle before each. */
   readonly settleNs: number | undefined;
   /**
-   * Whether the faults skip that wait to keep a run short, because a removed replica takes seconds to rejoin. That is
+   * Whether the faults ignore `settleNs` to keep a run short, because a removed replica takes seconds to rejoin. That is
    * safe only for a store that logs its data and keeps a majority of copies by itself.
    */
   readonly overlapsRejoin: boolean;

@@ -55,7 +55,7 @@ const STEP_CRASHES = 5;
 const SECOND_LAG_WEIGHT = 3;
 /** Other threads and nodes continue for this long after the disk has stopped. */
 const STALL_MS = 200;
-/** This is the crash under large values of a run without kills. */
+/** If a run may not kill a node, it crashes the leader under large values with this fault. */
 const POWER_LOSS: Shape = { kind: 'power', shape: 'minority' };
 const DISK_ERRORS = ['full', 'eio'];
 /** This is enough for several attempts of a maintenance operation. */
@@ -114,7 +114,8 @@ export function listScripts(
       : [],
     ({ name, error }) => drawFailedMaintenance(draw, name, error),
   );
-  // A disk error is brief, so a limited run has it first. A lagging follower may be slow to return, which a crash at a disk step would have to wait for.
+  // With a time limit, the disk error comes first, because it is brief. Without one, the crashes do, because a crash at
+  // a disk step would have to wait for the follower of a catch-up.
   return isLimited
     ? [...failures, ...catchUps, ...crashes, ...catchUps]
     : [...crashes, ...catchUps, ...failures];
@@ -239,7 +240,7 @@ function drawBulkCrash(
     ...planBulk(draw, CRASH_BYTES),
     atNs: turn * Math.ceil(BRIEF * failoverNs),
     recoveryNs: WAIT_FAILOVERS * failoverNs,
-    // A step would have to wait until every node has rejoined.
+    // A crash at a disk step first waits for every node to recover, which `overlapsRejoin` avoids.
     ...(scripts?.seesSteps &&
       !draw.overlapsRejoin && { atStep: given({ step, stallMs: STALL_MS }) }),
   };
@@ -275,7 +276,7 @@ function drawShapeOn(draw: Draw, node: NodeName, shape: Shape, length: number): 
   return retarget({ ...fault, forNs: Math.ceil(length * draw.failoverNs) }, node);
 }
 
-/** Returns the members with which a fault waits until its node serves an update. */
+/** Returns the fields that make a fault wait until its node serves an update. */
 function awaitUpdate({ triggers: [after], failoverNs }: Draw): Partial<Fault> {
   const waitNs = WAIT_FAILOVERS * failoverNs;
   return after === undefined ? { waitNs } : { waitNs, after, afterOnNode: true };

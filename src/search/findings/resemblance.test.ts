@@ -34,6 +34,7 @@ test.each([
   ],
   ['zookeeper', '3.8.0', 'power', 'Caused by: java.io.EOFException', ['ZOOKEEPER-2332']],
 ])('a crash of %s %s under %s with "%s" resembles %j', (system, version, kind, why, names) => {
+  // The plan has only the fields that the scope of a finding is compared with.
   const plan = { system, build: { version }, workload: {}, faults: [{ kind }] } as unknown as Plan;
   const findings = listResemblingFindings(plan, [{ type: 'crash', why }]);
   expect(findings.map(({ name }) => name)).toEqual(names);
