@@ -99,8 +99,13 @@ describe('a run', () => {
   test('of a correct store is valid, ends with a write and compares the replicas', async () => {
     const { results, history } = await run('none', { nodes: 2 });
     expect(results).toMatchObject({ valid: true, finalWrite: { node: 'n1', failures: {} } });
-    expect(history.final).toHaveLength(4);
-    expect(history.events.every(({ key }) => key === 0 || key === 1)).toBe(true);
+    // The number of write-once keys depends on the run's duration.
+    const keys = [...new Set(history.events.map(({ key }) => key as number))];
+    expect(history.final?.map(({ key, node }) => `${key} on ${node}`).toSorted()).toEqual(
+      keys.flatMap((key) => [`${key} on n1`, `${key} on n2`]).toSorted(),
+    );
+    // The initial check and the final write use keys far above those of the load, and are not recorded.
+    expect(Math.max(...keys)).toBe(keys.length - 1);
   });
 
   test('reports the outage of kill:all', async () => {
