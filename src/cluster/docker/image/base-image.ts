@@ -16,7 +16,6 @@ import { DOWNLOAD_TIMEOUT_MS, pullImage, reportProgress } from './download.ts';
 import { machineRoot } from './machine-root.ts';
 import type { TarEntry } from './tar-entry.ts';
 
-const IMPORT_TIMEOUT_MS = 120_000;
 /** The flags of a short-lived container that has no network and no privileges. */
 export const SANDBOX_FLAGS = [
   '--rm',
@@ -155,7 +154,8 @@ export async function importFiles(
   try {
     await engine.step('import an image', ['import', ...flags, '-', untested], {
       input: createArchive(files),
-      timeoutMs: IMPORT_TIMEOUT_MS,
+      // An installation with a Java runtime is as large as a pulled image, and takes minutes on a busy machine.
+      timeoutMs: DOWNLOAD_TIMEOUT_MS,
     });
     if (test !== undefined) await testImage(engine, untested, test);
     await engine.step('tag an image', ['tag', untested, tag]);
