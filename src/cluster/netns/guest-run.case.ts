@@ -33,7 +33,16 @@ for try in $(seq 60); do docker version >/dev/null 2>&1 && break; sleep 1; done
 `,
   // The emulator is slow to start containers, so five nodes and the membership changes would take over 20 minutes.
   flags: '--runtime docker --nodes 3 --no-membership --seed 1',
-  programs: ['docker', 'dockerd', 'containerd', 'containerd-shim-runc-v2', 'runc', 'ldd', 'bash'],
+  programs: [
+    'docker',
+    'dockerd',
+    'docker-init',
+    'containerd',
+    'containerd-shim-runc-v2',
+    'runc',
+    'ldd',
+    'bash',
+  ],
 };
 
 export interface GuestRun {
