@@ -5,15 +5,20 @@
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import type { BenchDocument } from '../src/bench/document.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 import { start } from '../src/cli/start.case.ts';
 
 const dir = testDirectory();
 
-const bench = (...flags: string[]) =>
-  start(['bench', ...flags], { HERMES_STATE: join(dir, 'state'), CI: '1' }, 'bin/run.js');
+function bench(...flags: string[]) {
+  const env = { HERMES_STATE: join(dir, 'state'), CI: '1' };
+  const started = start(['bench', ...flags], env, 'bin/run.js');
+  // A benchmark that outlived its test's timeout would slow down all later tests.
+  onTestFinished(() => void started.child.kill('SIGINT'));
+  return started;
+}
 
 /** Returns the cluster processes that the benchmark started and that are still running. */
 function leftoverProcesses(pid: number | undefined): string[] {

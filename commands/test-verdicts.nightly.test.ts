@@ -149,7 +149,7 @@ test('a test with a target races first, and its pass lists the faults that it le
     (await start(['fuzz', file, '--print-plan', '--json']).ended).stdout,
   );
   expect(faults[0].atNs).toBeGreaterThanOrEqual(2.5e9);
-  const flags = ['--nemesis', 'none', '--time-limit', '1', '--store', directory];
+  const flags = ['--nemesis', 'none', '--ops', '100', '--store', directory];
   const { stdout } = await start(['fuzz', file, ...flags]).ended;
   expect(stdout).toMatch(/not tested .*pause, kill/);
 });
@@ -316,7 +316,9 @@ describe('masking', () => {
     });
 
   test.for([true, false])('keeps the verdict %s of a register of tokens', async (valid) => {
-    const { verdict, dir } = await fuzz(register(await serveRegister(!valid)), SHORT);
+    // On a busy machine, a time limit would leave too few updates for a pass.
+    const options = { ops: 300, store: directory, seed: 1 };
+    const { verdict, dir } = await fuzz(register(await serveRegister(!valid)), options);
     expect(verdict, explain(verdict)).toMatchObject({ valid });
     expect(explain(verdict) + readFileSync(join(dir, 'history.jsonl'), 'utf8')).not.toContain(
       'lease-',

@@ -15,8 +15,8 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { executableBlocks } from './fenced-blocks.ts';
 import { readDoc, ROOT } from './paths.ts';
 
-const TIMEOUT_MS = 180_000;
-const SLOW_TIMEOUT_MS = 400_000;
+/** This timeout only ends a hang. A plain run of a target takes about two minutes, and longer on a busy machine. */
+const TIMEOUT_MS = 400_000;
 
 /** These entries are too large to copy, so they are linked or omitted. */
 const LINKED = ['node_modules', 'dist', 'oclif.manifest.json'];
@@ -53,14 +53,13 @@ export function followGuides(
 
     for (const block of blocks) {
       const title = block.file ?? block.text.trim().split('\n').join(' ; ');
-      const timeout = block.isSlow ? SLOW_TIMEOUT_MS : TIMEOUT_MS;
-      test(`line ${block.line}: ${title}`, { timeout: timeout + 10_000 }, () => {
+      test(`line ${block.line}: ${title}`, { timeout: TIMEOUT_MS + 10_000 }, () => {
         if (block.file !== undefined) return write(block.file, block.text);
         const prelude = block === commands[0] ? '' : DIRECT_NPX;
         const result = spawnSync('bash', ['-euo', 'pipefail', '-c', prelude + block.text], {
           cwd: clone,
           encoding: 'utf8',
-          timeout,
+          timeout: TIMEOUT_MS,
           env: readerEnvironment(),
         });
         const output = `${result.stdout}${result.stderr}`;
