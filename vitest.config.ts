@@ -28,7 +28,7 @@ const NEEDS_ISOLATION = [
   'src/cluster/{logins,supervisor/healing-order}',
   'src/cluster/{session,target/address,clock/clock-faults,netns/{fault-rules,probe},kubernetes/*}',
   'src/cluster/docker/{engine,packet-features,image/{base-image,image-lock}}',
-  'src/extensions/test-file/preflight',
+  'src/extensions/test-file/{network,preflight}',
   'src/history/{log-writer,scratch-file}',
   'src/kv/{bugs/finding-arguments,server/{client-server,response-delay},sim/large-store}',
   'src/report/markdown/bug-report',

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { WorkloadError } from '../../base/client-error.ts';
 import type { NodeName } from '../../base/operation.ts';
-import { redactAddresses } from '../../base/secrets.ts';
+import { redactAddresses, rememberSecrets } from '../../base/secrets.ts';
 import { LOOPBACK } from '../../cluster/ports.ts';
 import type { NodeInfo } from '../../cluster/target/node-info.ts';
 import { findDefaultPort, type HostPort } from '../../cluster/target/address.ts';
@@ -87,7 +87,7 @@ export class Network {
         throw new WorkloadError(`url("${shown}") needs a port.`, 'Give the port in the container.');
       return format(await this.#forward({ host, port: known }));
     });
-    return `${start}${(await Promise.all(translated)).join(',')}${rest}`;
+    return `${this.#addPassword(start, hosts)}${(await Promise.all(translated)).join(',')}${rest}`;
   }
 
   /** Closes every connection, including those of clients that the test left open. */
@@ -96,6 +96,19 @@ export class Network {
     for (const forwarder of this.#forwarders.values())
       forwarder.then((server) => server.close(), ignore);
     for (const socket of this.#sockets.keys()) socket.destroy();
+  }
+
+  /** A test cannot know the random password of its cluster. `start` is the part of a URL before its hosts. */
+  #addPassword(start: string, hosts: string): string {
+    const passwords = hosts
+      .split(',')
+      .map((text) => this.#nodes.find(({ name }) => name === text.split(':')[0])?.password);
+    const [password] = passwords;
+    const lacksPassword = /\/\/[^:]+@$/.test(start);
+    if (password === undefined || passwords.includes(undefined) || !lacksPassword) return start;
+    // Another process may have started the cluster.
+    rememberSecrets({ PASSWORD: password });
+    return `${start.slice(0, -1)}:${encodeURIComponent(password)}@`;
   }
 
   #findProcess(name: string): HostPort | undefined {
