@@ -71,11 +71,14 @@ test('the advised heal of a kill of all nodes restores the data (nightly)', asyn
   await eventually(async () => (await send(basePort + 1, 'GET k')) === 'v');
 });
 
-test('heal fails if a node cannot rejoin (nightly)', async () => {
+// The first heal waits two minutes for the restart of the killed nodes.
+test('heal fails if a node cannot rejoin (nightly)', { timeout: 240_000 }, async () => {
   await startWithKey('--protocol raft');
   await run('fault member:leave n3');
   await run('kill n1 n2');
-  expect(await run('heal')).toMatch(/^254 .*could not be healed: n3 did not.*join --node n3/s);
+  expect(await run('heal')).toMatch(
+    /^254 .*could not be healed: .*to retry: .*heal \d+.*restart n1 n2/s,
+  );
   expect(await run('restart n1 n2')).toMatch(/^0 /);
-  expect(await run('join --node n3')).toMatch(/^0 /);
+  expect(await run('heal')).toMatch(/^0 .*1 rejoined/s);
 });
