@@ -8,7 +8,13 @@ import { nextView } from '../next-view.ts';
 import { admitNodes, admitReplacements } from './admission.ts';
 import { type Observer, findHeartbeat, isConnected } from './connectivity.ts';
 import { isAliveAs } from './detector.ts';
-import { type Assessment, assessMembers, hasCopy, retainMembers } from './eviction.ts';
+import {
+  type Assessment,
+  assessMembers,
+  hasCopy,
+  needsReplacements,
+  retainMembers,
+} from './eviction.ts';
 import { assumeHeirs, selectHeirs } from './heirs.ts';
 import { isRecordOutdated, listStaying, takeCensus } from './replicas.ts';
 import type { MembershipStep } from './state.ts';
@@ -42,7 +48,7 @@ function chooseSuccessor(chosen: View, o: Observer, assessment: Assessment): Vie
   if (!full.some((ref) => o.chosen.full.includes(ref))) return undefined;
   if (!full.some((ref) => isFresh(o, ref))) return undefined;
   // An heir may be in a crash loop, which would otherwise keep its replacement on probation.
-  const isUrgent = assessment.lacksCopies || o.chosen !== chosen;
+  const isUrgent = needsReplacements(o, assessment) || o.chosen !== chosen;
   const admitted = (isUrgent ? admitReplacements : admitNodes)(o, retained);
   const shadow = sortById([...retained.filter((ref) => !full.includes(ref)), ...admitted]);
   const isUnchanged = sameRefs(chosen.full, full) && sameRefs(chosen.shadow, shadow);

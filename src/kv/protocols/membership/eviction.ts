@@ -15,7 +15,7 @@ import {
   reportsFlag,
 } from './connectivity.ts';
 import { isSteady } from './link-quality.ts';
-import { type Census, takeCensus } from './replicas.ts';
+import { type Census, listConfirmed, takeCensus } from './replicas.ts';
 
 /** How long a node without steady links waits for another to propose an eviction, as a multiple of `stableUs`. */
 const UNSTEADY_WAIT = 3;
@@ -48,6 +48,15 @@ export function assessMembers(o: Observer): Assessment {
     (ref) => isKnown && !clique.includes(ref) && !(lacksCopies && isOrHasSource(ref)),
   );
   return { replicas, isInformed, running, clique, lacksCopies, dispensable };
+}
+
+/**
+ * V-3: reports whether copies are certainly lacking. A node that overestimates the replicas must not evict, but it would
+ * keep admitting a node that the others evict again.
+ */
+export function needsReplacements(o: Observer, assessment: Assessment): boolean {
+  const { lacksCopies, clique } = assessment;
+  return lacksCopies && countCopies(o, clique) < majority(listConfirmed(o, assessment).length);
 }
 
 /** Records since when some member has been dispensable. It must be called on every heartbeat. */

@@ -41,6 +41,20 @@ test('acceptors that have left do not count', () => {
   expect(chosen(situation)).toBeUndefined();
 });
 
+test('a node that may have left does not make an admission urgent', () => {
+  const situation = {
+    acceptors: [0, 1, 2, 3, 4],
+    alive: [ref(0, 2), ...refs(1, 2, 3, 4)],
+    cut: between([0], [2, 4]),
+    says: { 0: { join: true }, 3: leaving, 4: leaving },
+  };
+  // n1 knows n5 only through the others, unless the view records it.
+  expect(chosen({ ...situation, chosen: nextView(five, refs(1, 2), [], [0]) })).toBeUndefined();
+  expect(chosen({ ...situation, chosen: nextView(five, refs(1, 2), [], [0, 4]) })).toMatch(
+    /shadow n1/,
+  );
+});
+
 test('a member leaves only if a majority of the other replicas holds the data', () => {
   const view = nextView(five, refs(0, 1, 2), [], [3, 4]);
   const situation = { ...grown, chosen: view };

@@ -31,6 +31,12 @@ export function takeCensus(o: Observer): Census {
   return { replicas: isInformed ? known.filter((id) => isHeard(o, id)) : known, isInformed };
 }
 
+/** Omits the replicas that this node knows only through the heartbeats of others, which do not say whether they have left. */
+export function listConfirmed(o: Observer, { replicas }: Census): NodeId[] {
+  const recorded = listRecorded(o);
+  return replicas.filter((id) => recorded.includes(id) || findHeartbeat(o, id) !== undefined);
+}
+
 /** Lists the replicas that the next view must record if they are not its members. */
 export function listStaying(o: Observer, { replicas }: Census): NodeId[] {
   return replicas.filter((id) => !isLeaving(o, id));
@@ -42,7 +48,7 @@ export function listStaying(o: Observer, { replicas }: Census): NodeId[] {
  */
 export function isRecordOutdated(o: Observer, census: Census): boolean {
   const { evicted = [] } = o.chosen;
-  const recorded = [...listMemberIds(o.chosen), ...evicted];
+  const recorded = listRecorded(o);
   const staying = listStaying(o, census);
   const hasReturned = (id: NodeId): boolean =>
     !recorded.includes(id) && findHeartbeat(o, id) !== undefined;
@@ -51,6 +57,10 @@ export function isRecordOutdated(o: Observer, census: Census): boolean {
     !o.bugs.has('majority-of-acceptors') &&
     (evicted.some((id) => !staying.includes(id)) || staying.some(hasReturned))
   );
+}
+
+function listRecorded({ chosen }: Observer): NodeId[] {
+  return [...listMemberIds(chosen), ...(chosen.evicted ?? [])];
 }
 
 /** Reports whether the node has left or was about to, when this node last heard it. */
