@@ -62,7 +62,7 @@ while :; do echo >> /tmp/beat; sleep 0.1; done`,
         eventually_alone: 'echo -n > /tmp/beat; sleep 1; test ! -s /tmp/beat',
       });
       remove(compose, 'eventually_nothing_is_lost');
-      const { code, stdout } = await fuzz(compose, CALM);
+      const { code, stdout } = await fuzz(compose, `${CALM} --verbose`);
       expect(code, stdout).toBe(0);
       expect(stdout).toMatch(/parallel_driver_loop: .*\d interrupted/);
     });
@@ -114,13 +114,13 @@ while :; do echo >> /tmp/beat; sleep 0.1; done`,
         const { stdout } = await run([
           'shrink',
           directory,
-          '--time-limit',
-          '1200',
+          '--for',
+          '20m',
           '--jobs',
           '2',
           '--json',
         ]);
-        expect((JSON.parse(stdout) as ShrinkResult).after).toMatchObject({
+        expect((JSON.parse(stdout) as ShrinkResult).after, stdout).toMatchObject({
           faults: 0,
           operations: 1,
         });
