@@ -126,6 +126,19 @@ describe.each(['hermes', 'craq'])('%s', (name) => {
     expect(trial.failure ?? trial.findAnomaly()).toBeUndefined();
   });
 
+  test('admits a replacement although a replica is known only through a faulty member', async () => {
+    const healthy = ['n1', 'n2', 'n3', 'n4'];
+    const trial = new FaultTrial({ protocol, size: 6, seed: 3 });
+    const faults = [
+      { ...isolated('n6', healthy), fromMs: 0 },
+      { ...isolated('n6', ['n5']), fromMs: 0, untilMs: 5000 },
+      { ...dead('n4'), fromMs: 3500, untilMs: 5500 },
+      { ...deaf('n5', healthy), fromMs: 5000 },
+    ];
+    await trial.run(faults, 11_000);
+    expect(trial.measureStallMs(5500, 11_000)).toBeLessThan(3000);
+  });
+
   test('logs and counts an eviction that would leave too few copies', async () => {
     const leave = { shape: 'leave', node: 'n3', stops: false } as const;
     const trial = new FaultTrial({ protocol, size: 3, seed: 1, changes: [leave] });

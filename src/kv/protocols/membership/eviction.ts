@@ -51,11 +51,12 @@ export function assessMembers(o: Observer): Assessment {
 }
 
 /**
- * V-3: reports whether copies are certainly lacking. A node that overestimates the replicas must not evict, but it would
- * keep admitting a node that the others evict again.
+ * V-3: reports whether writes wait for more copies, or copies are certainly lacking. A node that overestimates the
+ * replicas would otherwise keep admitting a node that the others evict again.
  */
 export function needsReplacements(o: Observer, assessment: Assessment): boolean {
   const { lacksCopies, clique } = assessment;
+  if (listWithheld(assessment).length > 0) return true;
   return lacksCopies && countCopies(o, clique) < majority(listConfirmed(o, assessment).length);
 }
 
