@@ -13,19 +13,19 @@ function createNetwork(password?: string): Network {
 test.each([
   ['postgres://postgres@n1/app', `postgres://postgres:${PASSWORD}@10.0.0.1:7100/app`],
   ['mysql://root@n1:3306,n2', `mysql://root:${PASSWORD}@10.0.0.1:7100,10.0.0.2:7100`],
-  ['postgres://app:own@n1', 'postgres://app:own@10.0.0.1:7100'],
-  ['mysql://app:@n1', 'mysql://app:@10.0.0.1:7100'],
+  ['postgres://postgres:own@n1', 'postgres://postgres:own@10.0.0.1:7100'],
+  ['mysql://app@n1', 'mysql://app@10.0.0.1:7100'],
   ['postgres://postgres@elsewhere', 'postgres://postgres@elsewhere'],
   ['postgres://postgres@n1,elsewhere', 'postgres://postgres@10.0.0.1:7100,elsewhere'],
 ])(
-  "only a login to the nodes that lacks a password gets the cluster's: %s",
+  "only the administrator's login to the nodes gets the cluster's password: %s",
   async (url, wanted) => {
     expect(await createNetwork(PASSWORD).translate(url)).toBe(wanted);
   },
 );
 
 test('a cluster without a password leaves the login unchanged', async () => {
-  expect(await createNetwork().translate('redis://app@n2')).toBe('redis://app@10.0.0.2:7100');
+  expect(await createNetwork().translate('mysql://root@n2')).toBe('mysql://root@10.0.0.2:7100');
 });
 
 test('the added password is masked', async () => {

@@ -14,6 +14,8 @@ import { abortAfter, waitUntil } from '../../base/timers.ts';
 export const LOCALHOST = 'localhost';
 
 const URL_PARTS = /^((?:([a-z][\w+.:-]*):\/\/)?(?:[^/?]*@)?)([^/?#]+)(.*)$/is;
+/** The logins without a password to which the cluster's password belongs. */
+const ADMINISTRATOR = /\/\/(?:postgres|root)@$/;
 const DIAL_TIMEOUT_MS = 5000;
 /** A service that only the test's own client uses may still be starting when the others are ready. */
 const FIRST_DIAL_MS = 8000;
@@ -104,8 +106,8 @@ export class Network {
       .split(',')
       .map((text) => this.#nodes.find(({ name }) => name === text.split(':')[0])?.password);
     const [password] = passwords;
-    const lacksPassword = /\/\/[^:]+@$/.test(start);
-    if (password === undefined || passwords.includes(undefined) || !lacksPassword) return start;
+    if (password === undefined || passwords.includes(undefined) || !ADMINISTRATOR.test(start))
+      return start;
     // Another process may have started the cluster.
     rememberSecrets({ PASSWORD: password });
     return `${start.slice(0, -1)}:${encodeURIComponent(password)}@`;
