@@ -72,7 +72,7 @@ test('the advised heal of a kill of all nodes restores the data (nightly)', asyn
 });
 
 // The first heal waits two minutes for the restart of the killed nodes.
-test('heal fails if a node cannot rejoin (nightly)', { timeout: 240_000 }, async () => {
+test('heal fails while kills prevent a rejoin (nightly)', { timeout: 240_000 }, async () => {
   await startWithKey('--protocol raft');
   await run('fault member:leave n3');
   await run('kill n1 n2');

@@ -146,7 +146,7 @@ export function isUnhealed({ error, left: isActive, counters }: FaultReport): bo
   return isActive === true || (error !== undefined && !isRestored);
 }
 
-function formatHealing(cluster: string, report: FaultReport): string {
+export function formatHealing(cluster: string, report: FaultReport): string {
   const { id, error, left, nodes, counters } = report;
   if (!isUnhealed(report)) return `#${id} healed: ${error ?? formatEffect(report)}`;
   const rejoin = counters['returned'] === 0 ? `join --node ${nodes[0]}` : undefined;

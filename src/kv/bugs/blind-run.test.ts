@@ -37,14 +37,15 @@ test('a plain run finds most injectable bugs', { timeout: 1_800_000 }, async () 
   expect(measureRate(runs.filter(({ protocol }) => LOG_BASED.has(protocol)))).toBeGreaterThan(0.5);
 });
 
-/** About half of the seeds expose `snapshot-omits-members`, so the bound is below that by the noise of 16 seeds. */
 test.each(selectVariants(listBlindBugs().filter(({ group }) => group === 'members-and-snapshots')))(
-  'a plain run finds $bug in a quarter of its seeds',
+  'a plain run finds $bug in enough of its seeds',
   { timeout: 300_000 },
   async (bug) => {
-    const wanted = cases(4);
+    // Only about half of the seeds expose this bug, so its bound is below that by the noise of the sample.
+    const share = bug.bug === 'snapshot-omits-members' ? 1 / 4 : 1 / 2;
+    const wanted = cases(16 * share);
     let found = 0;
-    for (let seed = 101; seed < 101 + 4 * wanted && found < wanted; seed++)
+    for (let seed = 101; seed < 101 + wanted / share && found < wanted; seed++)
       if ((await runBlind(bug, seed, SIM)).valid === false) found++;
     expect(found).toBe(wanted);
   },
