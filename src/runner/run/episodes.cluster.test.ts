@@ -46,7 +46,10 @@ test(
     expect(settings).toEqual(['knob', 'defaults', 'knob', 'defaults']);
     for (const { startedBy, endedBy } of results.faults)
       expect([startedBy, endedBy]).not.toContain(undefined);
-    expect(read('report.html')).toContain('a busy system → its planned duration');
+    // Whether the store gets busy in time depends on the machine, so `episodes.test.ts` tests that in the simulator.
+    expect(read('report.html')).toMatch(
+      /(a busy system|the timeout of its trigger) → its planned duration/,
+    );
     const events = read('events.jsonl');
     expect(events.lastIndexOf('"type":"maintenance"')).toBeLessThan(
       events.indexOf('"phase":"reading"'),
