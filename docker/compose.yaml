@@ -20,9 +20,12 @@ services:
       - --peers=2=10.219.8.2:7000,3=10.219.8.3:7000
       - --data=/data
       - --secret-file=/run/secrets/hermes
+      - --no-protected-mode
       - --bootstrap
+    environment: [HERMES_PASSWORD]
     networks: { replicas: { ipv4_address: 10.219.8.1 } }
-    # The port is published only on loopback, because clients are not authenticated.
+    # Published ports do not arrive on the container's loopback, so protected mode is off. Clients need a password
+    # only if HERMES_PASSWORD is set, so set it before you publish a port beyond loopback.
     ports: ['127.0.0.1:7101:7101']
     volumes: ['n1:/data']
     secrets: [hermes]
@@ -46,7 +49,9 @@ services:
       - --peers=1=10.219.8.1:7000,3=10.219.8.3:7000
       - --data=/data
       - --secret-file=/run/secrets/hermes
+      - --no-protected-mode
       - --bootstrap
+    environment: [HERMES_PASSWORD]
     networks: { replicas: { ipv4_address: 10.219.8.2 } }
     ports: ['127.0.0.1:7102:7102']
     volumes: ['n2:/data']
@@ -69,7 +74,9 @@ services:
       - --peers=1=10.219.8.1:7000,2=10.219.8.2:7000
       - --data=/data
       - --secret-file=/run/secrets/hermes
+      - --no-protected-mode
       - --bootstrap
+    environment: [HERMES_PASSWORD]
     networks: { replicas: { ipv4_address: 10.219.8.3 } }
     ports: ['127.0.0.1:7103:7103']
     volumes: ['n3:/data']

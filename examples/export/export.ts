@@ -1,6 +1,6 @@
 /**
  * Saves all keys of the built-in store as Redis commands, which `redis-cli --pipe` loads. Each key is read atomically, but
- * at a different time. See docs/store/replica.md.
+ * at a different time. As for redis-cli, REDISCLI_AUTH holds the password. See docs/store/replica.md.
  *
  *     npx node examples/export/export.ts 127.0.0.1:7401 keys.resp
  */
@@ -38,6 +38,7 @@ if (address === undefined || path === undefined || !(retryLimitMs >= 0)) {
 let hasConnected = false;
 const redis = new Redis(address, {
   protocol: 2,
+  password: process.env['REDISCLI_AUTH'],
   enableReadyCheck: false,
   retryStrategy: () => (hasConnected ? RETRY_DELAY_MS : null),
   // Pending reads fail when the connection closes, so that `call` decides how long to retry them.

@@ -39,12 +39,17 @@ export function parseTcpSockets(table: string): TcpSocket[] {
 }
 
 /** The kernel prints an address as words of 32 bits in the machine's byte order. */
-function parseHost(hex: string): string {
+export function parseHost(hex: string): string {
   const words = Uint32Array.from(hex.match(/.{8}/g) ?? [], (word) => Number(`0x${word}`));
   const bytes = Buffer.from(words.buffer);
   if (bytes.length === 4) return bytes.join('.');
   const address = bytes.toString('hex').replaceAll(/.{4}(?!$)/g, '$&:');
-  return new SocketAddress({ address, family: 'ipv6' }).address.replace(/^::ffff:(?=\d+\.)/, '');
+  return unmapAddress(new SocketAddress({ address, family: 'ipv6' }).address);
+}
+
+/** Returns the IPv4 form of an IPv4-mapped address, and any other address unchanged. */
+export function unmapAddress(address: string): string {
+  return address.replace(/^::ffff:(?=\d+\.)/, '');
 }
 
 /** Returns the accepted connections in the output of `ss -Hxn`. /proc does not show the peer of a Unix socket. */

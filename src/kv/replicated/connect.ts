@@ -9,6 +9,8 @@ import { parseAddress } from './parse-address.ts';
 import { fromBytes, toBytes } from './state-machine.ts';
 
 export interface ConnectOptions {
+  /** The password with which the replicas were started. */
+  readonly password?: string | undefined;
   /** The timeout for a command or a query, in ms. The default is 10,000. */
   readonly timeoutMs?: number;
   /**
@@ -42,9 +44,9 @@ export interface Connection<C, A, Q, B> {
  */
 export function connect<C = unknown, A = unknown, Q = unknown, B = unknown>(
   replicas: readonly string[],
-  { timeoutMs = 10_000, exactlyOnce = false, leaseMs = 60_000 }: ConnectOptions = {},
+  { password, timeoutMs = 10_000, exactlyOnce = false, leaseMs = 60_000 }: ConnectOptions = {},
 ): Connection<C, A, Q, B> {
-  const client = new FailoverClient(replicas.map(parseAddress));
+  const client = new FailoverClient(replicas.map(parseAddress), password);
   if (exactlyOnce) return connectExactlyOnce(client, timeoutMs, leaseMs);
 
   /**

@@ -7,6 +7,11 @@ import type { Reply } from '../../cluster/wire/resp.ts';
 import type { HostPort } from '../server/listen.ts';
 
 const TIMED_OUT = 'The request timed out';
+const LOGIN_ERRORS = {
+  NOAUTH: 'The password is missing or wrong: pass that of serve() to connect()',
+  DENIED:
+    'The replica accepts clients only over loopback: pass a password or protectedMode: false to serve()',
+};
 
 /** The delay between attempts, in ms. */
 export const RETRY_DELAY_MS = 100;
@@ -24,18 +29,20 @@ export type Attempt = { readonly value: Uint8Array | undefined } | FailedAttempt
 
 export class FailoverClient {
   readonly #addresses: readonly HostPort[];
+  readonly #password: string | undefined;
   #index = 0;
   #connection: Promise<RespClient> | undefined;
 
-  constructor(addresses: readonly HostPort[]) {
+  constructor(addresses: readonly HostPort[], password?: string) {
     this.#addresses = addresses;
+    this.#password = password;
   }
 
   /** Sends a request once, and waits for its reply until `signal` aborts. */
   async attempt(args: RequestArguments, signal: AbortSignal): Promise<Attempt> {
     if (signal.aborted) return { error: new Definite(TIMED_OUT), isPermanent: false };
     const address = this.#addresses[this.#index % this.#addresses.length] as HostPort;
-    const connection = (this.#connection ??= RespClient.open(address, signal));
+    const connection = (this.#connection ??= this.#open(address, signal));
     let isSent = false;
     try {
       const client = await raceAbort(connection, signal);
@@ -55,11 +62,20 @@ export class FailoverClient {
     this.#connection = undefined;
   }
 
+  /** The login is not awaited, because the requests behind a failed one are rejected too. */
+  async #open(address: HostPort, signal: AbortSignal): Promise<RespClient> {
+    const client = await RespClient.open(address, signal);
+    if (this.#password) client.request(['AUTH', 'default', this.#password]).catch(() => {});
+    return client;
+  }
+
   #toAttempt(reply: Reply, connection: Promise<RespClient>): Attempt {
     if (reply.type !== 'error') return { value: reply.type === 'bulk' ? reply.value : undefined };
     const { code, message } = reply;
     // Any other error is specific to this replica, which may also close the connection after it.
     if (code !== 'ERR') this.#failOver(connection);
+    if (code === 'NOAUTH' || code === 'DENIED')
+      return { error: new Definite(LOGIN_ERRORS[code]), isPermanent: true };
     if (!DEFINITE.has(code)) return { error: new Error(message), isPermanent: false };
     return { error: new Definite(message), isPermanent: code === 'ERR' };
   }

@@ -10,6 +10,7 @@ import {
   createDataDirectory,
   nextIncarnation,
 } from '../server/identity.ts';
+import { ClientAccess } from '../server/client-access.ts';
 import { isLoopback } from '../server/listen.ts';
 import { openLog } from '../server/log.ts';
 import { memoryLog, type ReplicaLog } from '../server/replica-log.ts';
@@ -26,6 +27,10 @@ export interface ServeOptions {
   readonly replicas: Readonly<Record<number, string>>;
   /** The address (`host:port`) on which this replica accepts clients. */
   readonly listen: string;
+  /** The password that clients must give. */
+  readonly password?: string | undefined;
+  /** Whether a replica without a password accepts clients only over loopback. The default is true. */
+  readonly protectedMode?: boolean;
   /** The data directory, which holds this replica's identity and its log. */
   readonly data: string;
   /**
@@ -60,7 +65,7 @@ export interface Served {
 /** Starts a replica. Throws a descriptive error if an option, the data directory or a port is unusable. */
 export async function serve(options: ServeOptions): Promise<Served> {
   const { id, replicas, data, protocol: name = 'raft', begin = false, secret } = options;
-  const { storage = 'file' } = options;
+  const { storage = 'file', password, protectedMode } = options;
   const protocol = LOG_PROTOCOLS.includes(name) ? loadProtocol(name) : undefined;
   if (protocol === undefined)
     throw new UserError(
@@ -92,7 +97,10 @@ export async function serve(options: ServeOptions): Promise<Served> {
       self: { id: self, inc: incarnation },
       cluster: owner.cluster,
       secret: Buffer.from(secret ?? owner.cluster, 'utf8'),
-      listen: parseAddress(options.listen),
+      listen: {
+        ...parseAddress(options.listen),
+        access: new ClientAccess({ password, protectedMode }),
+      },
       socket: undefined,
       peerListen: peerAddress,
       peers: new Map([...addresses].filter(([replicaId]) => replicaId !== self)),

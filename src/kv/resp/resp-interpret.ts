@@ -66,9 +66,16 @@ export function interpret(args: readonly Uint8Array[]): InterpretedRequest {
 }
 
 /** Reports whether a full replica must reject the request. As in Redis, that depends only on the command's name. */
-export function mayAddData([name]: readonly Uint8Array[]): boolean {
-  const info = COMMANDS.get(latin1Text(name as Uint8Array).toLowerCase());
-  return info?.flags.includes('denyoom') === true;
+export function mayAddData(args: readonly Uint8Array[]): boolean {
+  return hasFlag(args, 'denyoom');
+}
+
+export function requiresLogin(args: readonly Uint8Array[]): boolean {
+  return !hasFlag(args, 'no_auth');
+}
+
+function hasFlag([name]: readonly Uint8Array[], flag: string): boolean {
+  return COMMANDS.get(latin1Text(name as Uint8Array).toLowerCase())?.flags.includes(flag) === true;
 }
 
 const KEY_DELETIONS: ReadonlySet<string> = new Set(['del', 'unlink']);

@@ -26,6 +26,9 @@ export const REQUEST_LIMITS: RequestLimits = {
   inlineBytes: 64 * 1024,
 };
 
+/** Redis's limits before a login, which keep a stranger from occupying much memory. */
+const UNAUTHENTICATED_LIMITS = { args: 10, bulkBytes: 16 * 1024 };
+
 const CR = 13;
 const LF = 10;
 const STAR = 42;
@@ -86,15 +89,15 @@ export class RequestParser {
    * Returns the next complete request as views of the pushed bytes, or undefined if more are needed. Throws a
    * `RespError`.
    */
-  next(): Uint8Array[] | undefined {
+  next(isAuthenticated = true): Uint8Array[] | undefined {
     if (this.#pieces.length > 0 && !this.#join()) return undefined;
     while (this.#missing === 0) {
-      const start = this.#start();
+      const start = this.#start(isAuthenticated);
       if (start === false) return undefined;
       if (start === 'inline') return this.#takeArgs();
     }
     while (this.#missing > 0) {
-      if (!this.#argument()) return undefined;
+      if (!this.#argument(isAuthenticated)) return undefined;
       this.#missing--;
     }
     return this.#takeArgs();
@@ -118,20 +121,22 @@ export class RequestParser {
   }
 
   /** Reads the header of a request or a whole inline command. Returns false if more bytes are needed. */
-  #start(): false | 'empty' | 'inline' | 'array' {
+  #start(isAuthenticated: boolean): false | 'empty' | 'inline' | 'array' {
     if (this.#at === this.#buffer.length) return this.#needMore(1);
     if (this.#buffer[this.#at] !== STAR) return this.#inline();
     const count = this.#count('invalid multibulk length', 'too big mbulk count string');
     if (Number.isNaN(count)) return false;
     if (count > this.#limits.args)
       throw new RespError('ERR Protocol error: invalid multibulk length');
+    if (!isAuthenticated && count > UNAUTHENTICATED_LIMITS.args)
+      throw new RespError('ERR Protocol error: unauthenticated multibulk length');
     if (count <= 0) return 'empty';
     this.#missing = count;
     return 'array';
   }
 
   /** Reads one argument of the request. */
-  #argument(): boolean {
+  #argument(isAuthenticated: boolean): boolean {
     if (this.#bulk < 0) {
       const first = this.#buffer[this.#at];
       if (first === undefined) return this.#needMore(1);
@@ -144,6 +149,8 @@ export class RequestParser {
       this.#bytes += length;
       if (length < 0 || length > this.#limits.bulkBytes)
         throw new RespError('ERR Protocol error: invalid bulk length');
+      if (!isAuthenticated && length > UNAUTHENTICATED_LIMITS.bulkBytes)
+        throw new RespError('ERR Protocol error: unauthenticated bulk length');
       if (this.#bytes > this.#limits.requestBytes)
         throw new RespError('ERR Protocol error: request too large');
       this.#bulk = length;

@@ -71,12 +71,7 @@ const ROWS: readonly CommandInfo[] = [
     ['ping', -1, 'fast', 'Returns PONG, or the given message.'],
     ['echo', 2, 'fast', 'Returns the given message.'],
     ['hello', -1, ANY_STATE_FLAGS, 'Selects RESP2 or RESP3 and returns server information.'],
-    [
-      'auth',
-      -2,
-      ANY_STATE_FLAGS,
-      'Succeeds for the default user, because replicas have no client passwords.',
-    ],
+    ['auth', -2, ANY_STATE_FLAGS, 'Authenticates the connection.'],
     ['client', -2, 'noscript loading stale', 'Names and describes connections.'],
     ['select', 2, 'loading stale fast', 'Selects the database; only database 0 exists.'],
     ['quit', -1, ANY_STATE_FLAGS, 'Closes the connection.'],

@@ -14,6 +14,7 @@ import {
   type InterpretedRequest,
   mayAddData,
   mayWriteValue,
+  requiresLogin,
 } from '../resp/resp-interpret.ts';
 import { RequestParser } from '../resp/resp-request.ts';
 import { asEditReply, asString } from '../resp/resp-results.ts';
@@ -65,6 +66,7 @@ const MAX_EARLY_BYTES = 16 * 1024;
 /** A connection stops reading after this many bytes have arrived behind a request that waits for its turn. */
 const MAX_READ_AHEAD_BYTES = 1024 * 1024;
 const HELD_BUFFER_BYTES = 4096;
+const NO_LOGIN = 'NOAUTH Authentication required.';
 const OUT_OF_MEMORY = "OOM command not allowed when used memory > 'maxmemory'.";
 const OUT_OF_DISK =
   'OOM command not allowed when the disk has no room for a checkpoint: free up space or delete keys.';
@@ -279,7 +281,9 @@ export class ClientConnection implements ReplyListener {
   }
 
   #readFast(): boolean {
-    if (this.session.inRejectedTransaction || this.#describeLimit() !== undefined) return false;
+    const { isAuthenticated, inRejectedTransaction } = this.session;
+    if (!isAuthenticated || inRejectedTransaction || this.#describeLimit() !== undefined)
+      return false;
     const request = ReusableRequest.take();
     if (!this.#parser.nextFast(request)) {
       request.release();
@@ -291,7 +295,7 @@ export class ClientConnection implements ReplyListener {
   }
 
   #readAny(): boolean {
-    const args = this.#parser.next();
+    const args = this.#parser.next(this.session.isAuthenticated);
     if (args !== undefined) this.#request(args);
     return args !== undefined;
   }
@@ -305,6 +309,7 @@ export class ClientConnection implements ReplyListener {
   }
 
   #request(args: readonly Uint8Array[]): void {
+    if (!this.session.isAuthenticated && requiresLogin(args)) return this.#reject(NO_LOGIN);
     const request = interpret(args);
     if (
       this.session.inRejectedTransaction &&

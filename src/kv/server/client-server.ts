@@ -6,13 +6,15 @@ import { createServer, type Server, type Socket } from 'node:net';
 import type { KeyLike } from '../../base/key-view.ts';
 import type { Result } from '../../base/operation.ts';
 import { type BorrowedResult, type CommandLike, retainResult } from '../codec/borrowed-command.ts';
+import { rejectConnection } from '../../cluster/local/socket-owner.ts';
 import type { HostCommandHandler } from './host-command.ts';
+import { ClientAccess } from './client-access.ts';
 import { ClientConnection, type Submitter } from './client-connection.ts';
 import { EditBatcher } from './client-edits.ts';
 import { submitReplacement } from './client-replace.ts';
 import type { ClientRequest, Pipelining } from './client-request.ts';
 import { type ClientSession, newSession } from './client-session.ts';
-import { type EarlyListener, type HostPort, listenOn, listenOnSocket } from './listen.ts';
+import { type ClientAddress, type EarlyListener, listenOn, listenOnSocket } from './listen.ts';
 import { InFlightRequests } from './in-flight-requests.ts';
 
 /**
@@ -73,13 +75,16 @@ export class ClientServer implements Submitter {
   }
 
   /** Starts listening for clients on a TCP port. Throws a `UserError` if the port is in use. */
-  async listen(at: HostPort): Promise<void> {
-    await listenOn(this.#server(), at, 'clients');
+  async listen({ access = new ClientAccess(), ...at }: ClientAddress): Promise<void> {
+    const server = this.#createServer((socket) => void this.#screen(server, socket, access));
+    await listenOn(server, at, 'clients');
   }
 
   async listenOnSocket(path: string, listener?: EarlyListener): Promise<void> {
-    if (listener === undefined) await listenOnSocket(this.#server(), path);
-    else this.#server(listener.serve((socket) => this.#accept(socket)));
+    const access = listener?.access ?? new ClientAccess();
+    const accept = (socket: Socket): void => this.#accept(socket, access);
+    if (listener === undefined) await listenOnSocket(this.#createServer(accept), path);
+    else this.#addServer(listener.serve(accept));
   }
 
   /** The TCP port for clients, if there is one. */
@@ -212,18 +217,28 @@ export class ClientServer implements Submitter {
     this.#options.wake();
   }
 
-  #server(
-    server: Server = createServer({ pauseOnConnect: true }, (socket) => this.#accept(socket)),
-  ): Server {
+  #createServer(accept: (socket: Socket) => void): Server {
+    return this.#addServer(createServer({ pauseOnConnect: true }, accept));
+  }
+
+  #addServer(server: Server): Server {
     server.maxConnections = MAX_CONNECTIONS;
     this.#servers.push(server);
     return server;
   }
 
-  #accept(socket: Socket): void {
+  async #screen(server: Server, socket: Socket, access: ClientAccess): Promise<void> {
+    socket.on('error', () => {});
+    const rejection = await access.findRejection(socket);
+    if (!server.listening) socket.destroy();
+    else if (rejection === undefined) this.#accept(socket, access);
+    else rejectConnection(socket, rejection);
+  }
+
+  #accept(socket: Socket, access: ClientAccess): void {
     const address =
       socket.remoteAddress === undefined ? 'unix' : `${socket.remoteAddress}:${socket.remotePort}`;
-    const session = newSession(++this.#lastSession, address);
+    const session = newSession(++this.#lastSession, address, access);
     this.counters.connectionsAccepted++;
     this.#connections.add(new ClientConnection(socket, session, this));
   }

@@ -1,10 +1,13 @@
 /** The per-connection state that `CLIENT` reports. */
 import type { RespVersion } from '../../cluster/wire/resp.ts';
+import type { ClientAccess } from './client-access.ts';
 
 export interface ClientSession {
   readonly id: number;
   readonly address: string;
   readonly sinceMs: number;
+  readonly access: ClientAccess;
+  isAuthenticated: boolean;
   version: RespVersion;
   name: string;
   libName: string;
@@ -21,12 +24,14 @@ export interface ClientSession {
   held(): { readonly requests: number; readonly replies: number };
 }
 
-export function newSession(id: number, address: string): ClientSession {
+export function newSession(id: number, address: string, access: ClientAccess): ClientSession {
   const now = performance.now();
   return {
     id,
     address,
     sinceMs: now,
+    access,
+    isAuthenticated: !access.hasPassword,
     version: 2,
     name: '',
     libName: '',

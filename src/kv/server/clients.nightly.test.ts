@@ -79,7 +79,7 @@ describe('the built-in RESP client', () => {
       ['INFO', /redis_version:.*keyspace|redis_version/is],
       ['HELLO 4', /^-NOPROTO/],
       ['HELLO 3 AUTH bob x', /^-WRONGPASS/],
-      ['AUTH x', 'OK'],
+      ['AUTH default x', 'OK'],
       ['HERMES VIEW', /"epoch":1/],
       ['HERMES PEEK nokey', /"value":null/],
       ['HERMES NOPE', /^-ERR unknown subcommand/],

@@ -13,17 +13,27 @@ import { REDIS_VERSION } from './client-info.ts';
 import { describeSession } from './client-session.ts';
 
 const WRONG_PASSWORD = error('invalid username-password pair or user is disabled.', 'WRONGPASS');
+/** Some clients recognize this error by its text. */
+const NO_PASSWORD = error(
+  'AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?',
+);
+const HELLO_WITHOUT_LOGIN = error(
+  'HELLO must be called with the client already authenticated, or as HELLO <proto> AUTH <user> <pass>',
+  'NOAUTH',
+);
 
-/**
- * Handles `AUTH`. Replicas have no client passwords, so the `default` user always authenticates, as in a Redis without
- * a password.
- */
-export function auth({ words }: HostRequest): HostResult {
+/** Handles `AUTH [user] password`. As in Redis, a failure does not undo an earlier login. */
+export function auth({ session, args, words }: HostRequest): HostResult {
   if (words.length > 2) return error('syntax error');
-  return words.length === 1 || words[0] === 'default' ? OK : WRONG_PASSWORD;
+  if (words.length === 1 && !session.access.hasPassword) return NO_PASSWORD;
+  const user = words.length === 1 ? 'default' : words[0];
+  if (!session.access.acceptsLogin(user, args.at(-1) as Uint8Array)) return WRONG_PASSWORD;
+  session.isAuthenticated = true;
+  return OK;
 }
 
 export function reset({ session }: HostRequest): HostResult {
+  session.isAuthenticated = !session.access.hasPassword;
   session.version = 2;
   session.name = '';
   session.inRejectedTransaction = false;
@@ -32,17 +42,18 @@ export function reset({ session }: HostRequest): HostResult {
 }
 
 /** Handles `HELLO [2|3 [AUTH user password] [SETNAME name]]`. Nothing changes unless all arguments are valid. */
-export function hello({ replica, session, words }: HostRequest): Reply {
+export function hello({ replica, session, args, words }: HostRequest): Reply {
   const [version, ...rest] = words;
   if (version !== undefined && !/^\d+$/.test(version))
     return error('Protocol version is not an integer or out of range');
   if (version !== undefined && version !== '2' && version !== '3')
     return error('unsupported protocol version', 'NOPROTO');
-  let name = session.name;
+  let { name, isAuthenticated } = session;
   for (let at = 0; at < rest.length;) {
     const option = (rest[at] as string).toLowerCase();
     if (option === 'auth' && at + 2 < rest.length) {
-      if (rest[at + 1] !== 'default') return WRONG_PASSWORD;
+      isAuthenticated = session.access.acceptsLogin(rest[at + 1], args[at + 3] as Uint8Array);
+      if (!isAuthenticated) return WRONG_PASSWORD;
       at += 3;
     } else if (option === 'setname' && at + 1 < rest.length) {
       name = rest[at + 1] as string;
@@ -50,6 +61,8 @@ export function hello({ replica, session, words }: HostRequest): Reply {
       at += 2;
     } else return error(`Syntax error in HELLO option '${option}'`);
   }
+  if (!isAuthenticated) return HELLO_WITHOUT_LOGIN;
+  session.isAuthenticated = true;
   session.name = name;
   if (version !== undefined) session.version = version === '3' ? 3 : 2;
   return toReply({

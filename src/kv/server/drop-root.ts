@@ -17,9 +17,9 @@ const NOBODY = 65_534;
  * Returns the options unchanged if this process is not root or has no other id to change to.
  */
 export async function dropRoot(options: ReplicaOptions): Promise<ReplicaOptions> {
-  const { dataDir, socket, tracePath } = options;
+  const { dataDir, socket, access, tracePath } = options;
   if (process.getuid?.() !== 0 || !(await chownToNobody(dataDir))) return options;
-  const listener = socket === undefined ? undefined : await EarlyListener.open(socket);
+  const listener = socket === undefined ? undefined : await EarlyListener.open(socket, access);
   const trace = tracePath === undefined ? undefined : openForTrace(tracePath);
   if (trace !== undefined) fchownSync(trace, NOBODY, NOBODY);
   // Paths relative to the working directory need no access to its ancestors.

@@ -2,7 +2,7 @@
 import type { NodeId, NodeRef } from '../../base/operation.ts';
 import type { ByteMachine, Config } from '../protocols/machine.ts';
 import type { Protocol } from '../protocols/protocol.ts';
-import type { EarlyListener, HostPort } from './listen.ts';
+import type { ClientAddress, EarlyListener, HostPort } from './listen.ts';
 import type { Log } from './log.ts';
 import type { ReplicaLog } from './replica-log.ts';
 
@@ -12,9 +12,9 @@ export interface HostOptions {
   readonly cluster: string;
   readonly secret: Buffer;
   /** The TCP address for clients. */
-  readonly listen: HostPort | undefined;
+  readonly listen: ClientAddress | undefined;
   readonly socket: string | undefined;
-  /** The unix socket listener, if it is already bound. */
+  /** The unix socket listener, if it is already bound. Only then can the socket require a password. */
   readonly listener?: EarlyListener | undefined;
   readonly peerListen: HostPort | undefined;
   /** The address that `peerListen` would have if the replica had peers. */

@@ -2,10 +2,16 @@
 import { chmod, lstat, rm } from 'node:fs/promises';
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { UserError } from '../../base/user-error.ts';
+import type { ClientAccess } from './client-access.ts';
 
 export interface HostPort {
   readonly host: string;
   readonly port: number;
+}
+
+/** A TCP address for clients. Without `access`, it has no password and is in protected mode. */
+export interface ClientAddress extends HostPort {
+  readonly access?: ClientAccess;
 }
 
 /** The longest unix socket path, in bytes, that every kernel accepts. */
@@ -58,13 +64,18 @@ export async function listenOnSocket(server: Server, path: string): Promise<void
 
 /** A unix socket that is bound before the replica can serve. Connections wait until `serve` is called. */
 export class EarlyListener {
+  readonly access: ClientAccess;
   readonly #waiting: Socket[] = [];
   readonly #server = createServer({ pauseOnConnect: true }, (socket) =>
     this.#waiting.push(socket.on('error', () => {})),
   );
 
-  static async open(path: string): Promise<EarlyListener> {
-    const listener = new EarlyListener();
+  private constructor(access: ClientAccess) {
+    this.access = access;
+  }
+
+  static async open(path: string, access: ClientAccess): Promise<EarlyListener> {
+    const listener = new EarlyListener(access);
     await listenOnSocket(listener.#server, path);
     // Unreference the listener, so that it does not keep the process alive if the replica fails to start.
     listener.#server.unref();

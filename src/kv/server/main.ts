@@ -16,6 +16,7 @@ import {
   createDataDirectory,
   nextIncarnation,
 } from './identity.ts';
+import { EarlyListener, isLoopback } from './listen.ts';
 import { type Log, openLog } from './log.ts';
 import { CorruptFileError, explainReplacement } from './replacement.ts';
 import { ReplicaHost } from './replica-host.ts';
@@ -65,7 +66,10 @@ async function serve(
   secret: string,
   stdinEnd: Promise<void> | undefined,
 ): Promise<ReplicaExit> {
-  const { id, dataDir } = options;
+  const { id, dataDir, socket, access } = options;
+  let { listener } = options;
+  if (socket !== undefined && access.hasPassword)
+    listener ??= await EarlyListener.open(socket, access);
   if (options.protocol.inPlace !== undefined) tuneForBorrowedInputs();
   const log = openLog(nodeName(id), options.verbosity);
   const stopRequested = Promise.race([
@@ -82,6 +86,7 @@ async function serve(
   const incarnation = await nextIncarnation(dataDir, owner, options.bootstrap, Date.now());
   const host = await ReplicaHost.start({
     ...options,
+    listener,
     self: { id, inc: incarnation },
     secret: Buffer.from(secret, 'utf8'),
     seed: options.seed ?? randomInt(2 ** 47),
@@ -95,11 +100,13 @@ async function serve(
     incarnation,
     protocol: options.protocol.name,
     cluster: options.cluster,
-    clients: options.listen && { ...options.listen, port: host.port },
+    clients: options.listen && { host: options.listen.host, port: host.port },
     socket: options.socket,
     replicas: options.peerListen && { ...options.peerListen, port: host.peerPort },
     state: host.status().state,
   });
+  if (options.listen && !isLoopback(options.listen.host) && !access.servesRemoteClients)
+    log.warn('protected mode: clients beyond loopback need --password-file or --no-protected-mode');
   if (host.status().facts?.['storage'] === 'memory')
     log.warn('durable=false: the data is only in memory, and is lost if all replicas stop');
   const stopReason = await Promise.race([stopRequested, fatalError.promise]).catch(

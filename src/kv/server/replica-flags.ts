@@ -25,6 +25,13 @@ export const REPLICA_FLAGS: readonly ReplicaFlag[] = [
   ),
   valueFlag('socket', 'PATH', 'unix socket to listen on for clients as well'),
   valueFlag(
+    'password-file',
+    'FILE',
+    'file whose first line is the password of clients (or set HERMES_PASSWORD)',
+  ),
+  { name: 'no-protected-mode', about: 'serve clients beyond loopback even without a password' },
+  { name: 'owner-only', about: 'on Linux, reject loopback clients of other users, except root' },
+  valueFlag(
     'peer-listen',
     'HOST:PORT',
     'address to listen on for other replicas (default 127.0.0.1:7500+N)',

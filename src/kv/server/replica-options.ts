@@ -11,6 +11,7 @@ import type { BugInfo } from '../protocols/bug-info.ts';
 import { getBug } from '../protocols/get-bug.ts';
 import { findMode, type Protocol } from '../protocols/protocol.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../protocols/protocols.ts';
+import { ClientAccess } from './client-access.ts';
 import type { HostOptions } from './host-options.ts';
 import { type HostPort, isLoopback } from './listen.ts';
 import type { Verbosity } from './log.ts';
@@ -22,6 +23,7 @@ export interface ReplicaOptions extends Omit<
   'self' | 'secret' | 'records' | 'machine' | 'seed' | 'log' | 'onFatal'
 > {
   readonly id: NodeId;
+  readonly access: ClientAccess;
   readonly bootstrap: boolean;
   readonly dropRoot: boolean;
   readonly seed: number | undefined;
@@ -122,14 +124,20 @@ function buildOptions(
   const peerListen = peers.size === 0 && !values.has('peer-listen') ? undefined : defaultPeerListen;
   const listen = values.get('listen') ?? `127.0.0.1:${BASE_CLIENT_PORT + id + 1}`;
   const secretFromStdin = isOn(values, 'secret-stdin');
-  const secret = secretFromStdin ? undefined : readSecret(values.get('secret-file'), env);
+  const secret = secretFromStdin ? undefined : readSecret(values, env, 'secret');
   if (secret === undefined && !secretFromStdin)
     requireLoopback([...peers.values(), ...(peerListen ? [peerListen] : [])]);
+  const access = new ClientAccess({
+    password: readSecret(values, env, 'password'),
+    protectedMode: !isOn(values, 'no-protected-mode'),
+    owner: isOn(values, 'owner-only') ? process.getuid?.() : undefined,
+  });
   return {
     id,
+    access,
     protocol,
     cluster: parseClusterName(values.get('cluster') ?? 'hermes'),
-    listen: listen === 'none' ? undefined : parseHostPort(listen, '--listen'),
+    listen: listen === 'none' ? undefined : { ...parseHostPort(listen, '--listen'), access },
     socket: values.get('socket'),
     peerListen,
     defaultPeerListen,
@@ -308,20 +316,20 @@ function splitList(text: string | undefined): string[] {
 }
 
 function readSecret(
-  file: string | undefined,
+  values: Values,
   env: Readonly<Record<string, string | undefined>>,
+  kind: 'secret' | 'password',
 ): string | undefined {
-  if (file === undefined) return env['HERMES_SECRET'] || undefined;
+  const file = values.get(`${kind}-file`);
+  if (file === undefined)
+    return (kind === 'secret' ? env['HERMES_SECRET'] : env['HERMES_PASSWORD']) || undefined;
   try {
     const secret = readFileSync(file, 'utf8').split('\n')[0]?.trim();
     if (secret) return secret;
   } catch (error) {
-    throw new UserError(`cannot read the secret: ${(error as Error).message}`);
+    throw new UserError(`cannot read the ${kind}: ${(error as Error).message}`);
   }
-  throw new UserError(
-    `${file} does not contain a secret`,
-    'Its first line must be the cluster secret.',
-  );
+  throw new UserError(`${file} does not contain a ${kind}`, `Its first line must be the ${kind}.`);
 }
 
 function requireLoopback(addresses: readonly HostPort[]): void {

@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { encodeRequest, type Reply, ReplyParser } from '../../cluster/wire/resp.ts';
 
-const ENTRY = fileURLToPath(new URL('main.ts', import.meta.url));
+export const ENTRY = fileURLToPath(new URL('main.ts', import.meta.url));
 
 export interface TestReplica {
   readonly name: string;

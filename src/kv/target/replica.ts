@@ -123,6 +123,8 @@ function replicaProgram(
     '--secret-stdin',
     '--fault-points',
     '--drop-root',
+    // The node's address is on loopback or in a private network, through which clients are forwarded.
+    '--no-protected-mode',
   ];
   if (peers.length > 0) args.push('--peers', peers.join(','));
   args.push('--acceptors', start.initialMembers.map(nodeNumber).join(','));
@@ -142,7 +144,9 @@ function replicaProgram(
   if (options.verbose === 1) args.push('-v');
   if (options.verbose === 2) args.push('-vv');
   const stdin = `${identity.secret}\n`;
-  return { command: process.execPath, args, stdin, ...(trace && { appendsTo: trace }) };
+  // A password that the user has set for other replicas would lock out the cluster's own clients.
+  const env = { HERMES_PASSWORD: '' };
+  return { command: process.execPath, args, env, stdin, ...(trace && { appendsTo: trace }) };
 }
 
 async function connect(
