@@ -106,7 +106,7 @@ export type Bytes = Uint8Array;
  * | getset | write `value` and return the old value | RMW |
  * | add | add `delta` to the decimal integer at the key (absent = 0) and return the sum | RMW |
  * | append | append the bytes of `value` and return the new length in bytes | RMW |
- * | delete | remove the key and return 1 or 0 | RMW |
+ * | delete | remove the key and return 1 or 0; with `value`, only if it has that value; with `returnsValue`, return its value | RMW |
  * | edit | apply the commands in `value` to the collection at the key and return their replies | RMW |
  * | session | apply the request in `value` to the table of exactly-once clients; `key` only labels it | RMW |
  */
@@ -118,7 +118,12 @@ export type Command =
   | { readonly f: 'getset'; readonly key: Key; readonly value: Bytes }
   | { readonly f: 'add'; readonly key: Key; readonly delta: bigint }
   | { readonly f: 'append'; readonly key: Key; readonly value: Bytes }
-  | { readonly f: 'delete'; readonly key: Key }
+  | {
+      readonly f: 'delete';
+      readonly key: Key;
+      readonly value?: Bytes;
+      readonly returnsValue?: true;
+    }
   | { readonly f: 'edit'; readonly key: Key; readonly value: Bytes }
   | { readonly f: 'session'; readonly key: Key; readonly value: Bytes };
 

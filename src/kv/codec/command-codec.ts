@@ -14,10 +14,19 @@ const COMMANDS = [
   'delete',
   'edit',
   'session',
+  'getdel',
+  'delifeq',
 ] as const;
 
+/** Returns the name under which a command is encoded, which tells the variants of `delete` apart. */
+export function getEncodedName(command: Command): (typeof COMMANDS)[number] {
+  if (command.f !== 'delete') return command.f;
+  if ('value' in command) return 'delifeq';
+  return 'returnsValue' in command ? 'getdel' : 'delete';
+}
+
 export function writeCommand(w: Writer, command: Command): void {
-  w.u8(COMMANDS.indexOf(command.f));
+  w.u8(COMMANDS.indexOf(getEncodedName(command)));
   w.key(command.key);
   if ('expected' in command) w.maybeBytes(command.expected);
   if ('value' in command) w.bytes(command.value);
@@ -32,6 +41,10 @@ export function readCommand(r: Reader): Command {
     case 'get':
     case 'delete':
       return { f, key };
+    case 'getdel':
+      return { f: 'delete', key, returnsValue: true };
+    case 'delifeq':
+      return { f: 'delete', key, value: r.copiedBytes() };
     case 'cas':
       return { f, key, expected: r.maybeCopiedBytes(), value: r.copiedBytes() };
     case 'add':

@@ -6,6 +6,7 @@ import { latin1Bytes } from '../../base/encodings.ts';
 import { parseInt64 } from '../../base/int64.ts';
 import { concatBytes, sameBytes } from '../../base/memory.ts';
 import type { Bytes, Command, Result } from '../../base/operation.ts';
+import { getEncodedName } from '../codec/command-codec.ts';
 import { isCollection, RESERVED_PREFIX_MESSAGE, WRONG_TYPE_MESSAGE } from '../codec/value-kind.ts';
 import { applyEdits } from '../resp/collections/edits.ts';
 import { type CompactResult, DONE, failure } from './results.ts';
@@ -22,11 +23,13 @@ export interface Evaluation {
   readonly result: Result;
 }
 
-const STRING_COMMANDS: ReadonlySet<UpdateCommand['f']> = new Set([
+const STRING_COMMANDS: ReadonlySet<string> = new Set([
   'setxx',
   'getset',
   'add',
   'append',
+  'getdel',
+  'delifeq',
 ]);
 
 /** Evaluates a command on a value. `maxBytes` limits the size of the value that `append` and `edit` produce. */
@@ -35,7 +38,7 @@ export function evaluate(
   value: Bytes | null,
   maxBytes: number,
 ): Evaluation {
-  if (isCollection(value) && STRING_COMMANDS.has(command.f))
+  if (isCollection(value) && STRING_COMMANDS.has(getEncodedName(command)))
     return { next: undefined, result: failure('WRONGTYPE', WRONG_TYPE_MESSAGE) };
   switch (command.f) {
     case 'set':
@@ -55,9 +58,7 @@ export function evaluate(
     case 'append':
       return append(value, command.value, maxBytes);
     case 'delete':
-      return value === null
-        ? { next: undefined, result: { type: 'integer', value: 0n } }
-        : { next: null, result: { type: 'integer', value: 1n } };
+      return remove(command, value);
     case 'edit': {
       const { next, replies } = applyEdits(command.value, value, maxBytes);
       return { next, result: { type: 'value', value: replies } };
@@ -106,6 +107,13 @@ export class Evaluator {
 
 function toSafeInteger(x: number | bigint): number | undefined {
   return Number.isSafeInteger(Number(x)) ? Number(x) : undefined;
+}
+
+function remove(command: Command & { f: 'delete' }, value: Bytes | null): Evaluation {
+  const removes = value !== null && (!('value' in command) || sameBytes(value, command.value));
+  const next = removes ? null : undefined;
+  if ('returnsValue' in command) return { next, result: { type: 'value', value } };
+  return { next, result: { type: 'integer', value: removes ? 1n : 0n } };
 }
 
 function add(value: Bytes | null, delta: bigint): Evaluation {

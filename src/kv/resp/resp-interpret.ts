@@ -12,6 +12,7 @@ import { unknownCommand } from './resp-unsupported.ts';
 import {
   asOkIfAllDone,
   asCollection,
+  asDelexReply,
   asDone,
   asDump,
   asFlag,
@@ -78,7 +79,7 @@ function hasFlag([name]: readonly Uint8Array[], flag: string): boolean {
   return COMMANDS.get(latin1Text(name as Uint8Array).toLowerCase())?.flags.includes(flag) === true;
 }
 
-const KEY_DELETIONS: ReadonlySet<string> = new Set(['del', 'unlink']);
+const KEY_DELETIONS: ReadonlySet<string> = new Set(['del', 'unlink', 'getdel', 'delifeq', 'delex']);
 
 /** Reports whether the request may write a whole value, as even a removal from a collection does. */
 export function mayWriteValue([name]: readonly Uint8Array[]): boolean {
@@ -127,6 +128,10 @@ const KEY_COMMANDS: Readonly<Record<string, Interpret>> = {
   decrby: (args) => addArgument(args, -1n),
   del: remove,
   unlink: remove,
+  getdel: (args) =>
+    singleCommand({ f: 'delete', key: keyAt(args, 1), returnsValue: true }, asString),
+  delifeq: (args) => removeIfEqual(args, asInteger),
+  delex: interpretDelex,
   exists: countPresent,
   touch: countPresent,
   type: (args) => read(args, asType),
@@ -186,6 +191,23 @@ function remove(args: readonly Uint8Array[]): InterpretedRequest {
   return args.length === 2
     ? singleCommand({ f: 'delete', key: keyAt(args, 1) }, asInteger)
     : { kind: 'many', commands: eachKey(args, 'delete'), write: asSum };
+}
+
+/** The last argument is only compared, so it may begin with the prefix of a collection. */
+function removeIfEqual(args: readonly Uint8Array[], write: WriteResult): InterpretedRequest {
+  const value = copyBytes(args.at(-1) as Uint8Array);
+  return { kind: 'one', command: { f: 'delete', key: keyAt(args, 1), value }, write };
+}
+
+/** Interprets `DELEX key [IFEQ value]`. */
+function interpretDelex(args: readonly Uint8Array[]): InterpretedRequest {
+  if (args.length === 2) return remove(args);
+  if (args.length !== 4) return reject("ERR wrong number of arguments for 'delex' command");
+  const condition = latin1Text(args[2] as Uint8Array).toUpperCase();
+  if (condition === 'IFEQ') return removeIfEqual(args, asDelexReply);
+  return ['IFNE', 'IFDEQ', 'IFDNE'].includes(condition)
+    ? reject(`ERR ${condition} is not supported: use IFEQ`)
+    : reject('ERR Invalid condition. Use IFEQ');
 }
 
 function countPresent(args: readonly Uint8Array[]): InterpretedRequest {

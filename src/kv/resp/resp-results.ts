@@ -55,6 +55,13 @@ export const asInteger: WriteResult = (w, result) => {
   else writeErrorResult(w, result);
 };
 
+/** Unlike Valkey's `DELIFEQ`, Redis's `DELEX` does not report a collection as WRONGTYPE. */
+export const asDelexReply: WriteResult = (w, result, version) => {
+  if (result.type === 'error' && result.code === 'WRONGTYPE')
+    writeError(w, 'ERR Key should be of string type if conditions are specified');
+  else asInteger(w, result, version);
+};
+
 export const asFlag: WriteResult = (w, result) => {
   if (result.type === 'value' || result.type === 'done') writeInteger(w, 1);
   else if (result.type === 'mismatch') writeInteger(w, 0);

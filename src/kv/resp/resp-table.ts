@@ -33,6 +33,9 @@ const ROWS: readonly CommandInfo[] = [
     ],
     ['setnx', 3, 'write denyoom fast', 'Sets a key only if it does not exist.'],
     ['getset', 3, 'write denyoom fast', 'Sets a key and returns its old value.'],
+    ['getdel', 2, 'write fast', 'Deletes a key and returns its value.'],
+    ['delifeq', 3, 'write fast', 'Deletes a key only if it has the given value.'],
+    ['delex', -2, 'write fast', 'Deletes a key; with IFEQ, only if it has the given value.'],
   ]),
   ...commands('generic', ONE_KEY, [
     ['del', -2, 'write', 'Deletes keys; each is deleted separately.', ALL_KEYS],

@@ -32,7 +32,7 @@ const REASONS: readonly (readonly [why: string, names: string])[] = [
     'expire pexpire expireat pexpireat expiretime pexpiretime persist setex psetex getex',
   ],
   [
-    'scripting is not supported; SET key new IFEQ old changes a key only if it still has the value you read',
+    'scripting is not supported; SET key new IFEQ old and DELIFEQ key old change a key only if it still has the value you read',
     'eval evalsha eval_ro evalsha_ro script fcall fcall_ro function',
   ],
   [
@@ -57,7 +57,7 @@ const REASONS: readonly (readonly [why: string, names: string])[] = [
   ],
   [
     'GET the value and write the new one with SET key new IFEQ old',
-    'getdel setrange incrbyfloat setbit getbit bitcount bitpos bitfield bitfield_ro',
+    'setrange incrbyfloat setbit getbit bitcount bitpos bitfield bitfield_ro',
   ],
   [
     'replication is automatic: a write is acknowledged only after it has been replicated',

@@ -38,6 +38,7 @@ export class Admission {
   readonly #host: AdmissionHost;
   readonly #name: NodeName;
   readonly #stored: ClusterRecord | undefined;
+  readonly #outdatedPeers = new Set<NodeId>();
   #record!: ClusterRecord;
   /** The initial members that this replica presents, which are not in `#record` until they are confirmed. */
   #members: readonly NodeName[] | undefined;
@@ -131,13 +132,19 @@ export class Admission {
   #buildIntroduction(to: NodeName): Introduction {
     const { directory, peers } = this.#record;
     const isEstablished = this.#unconfirmedBy.length === 0;
-    return { directory, initialMembers: this.#members, peers: { [to]: peers[to] }, isEstablished };
+    const record = { directory, initialMembers: this.#members, peers: { [to]: peers[to] } };
+    return { ...record, isEstablished, hasDeleteVariants: true };
+  }
+
+  /** Reports whether a peer's build would close its link when it receives one of the newer commands. */
+  isOutdated(peer: NodeId): boolean {
+    return this.#outdatedPeers.has(peer);
   }
 
   /** Returns the reason for rejecting a peer, or undefined to admit it. */
   admit(self: NodeRef, peer: NodeRef, introduction: string): string | undefined {
     const name = nodeName(peer.id);
-    const remote = parseClusterRecord(introduction);
+    const remote: Introduction | undefined = parseClusterRecord(introduction);
     if (remote === undefined) return 'invalid introduction';
     const isConfirmed =
       this.#members !== undefined && remote.initialMembers?.join() === this.#members.join();
@@ -147,6 +154,8 @@ export class Admission {
     const conflict = findConflict(local, { ...remote, node: peer });
     if (conflict !== undefined) return this.#reject(conflict);
     this.#hasAdmitted = true;
+    if (remote.hasDeleteVariants === true) this.#outdatedPeers.delete(peer.id);
+    else this.#outdatedPeers.add(peer.id);
     if (isConfirmed && this.#record.initialMembers === undefined)
       void this.#update({ initialMembers: this.#members });
     this.#remember(name, remote);

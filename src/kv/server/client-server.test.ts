@@ -5,8 +5,7 @@ import type { Command } from '../../base/operation.ts';
 import { encodeRequest, ReplyParser, type Reply } from '../../cluster/wire/resp.ts';
 import { retainCommand } from '../codec/borrowed-command.ts';
 import { MAX_PIPELINE } from './client-connection.ts';
-import type { Pipelining } from './client-request.ts';
-import { ClientServer, MAX_FLUSH_BYTES } from './client-server.ts';
+import { ClientServer, type ClientServerOptions, MAX_FLUSH_BYTES } from './client-server.ts';
 
 const VALUE_BYTES = 200_000;
 
@@ -20,7 +19,7 @@ class Harness {
   readonly #value = Buffer.alloc(VALUE_BYTES, 'v');
   #waiting = false;
 
-  constructor(ordering: Pipelining) {
+  constructor(options: Partial<ClientServerOptions>) {
     const requests: [number, Command][] = [];
     const turn = (): void => {
       this.#waiting = false;
@@ -41,7 +40,7 @@ class Harness {
       onGone: () => {},
       handleHostCommand: () => ({ type: 'simple', text: 'PONG' }),
       wake,
-      ...ordering,
+      ...options,
     });
   }
 
@@ -70,8 +69,8 @@ afterEach(async () => {
   for (const lab of harnesses.splice(0)) await lab.close();
 });
 
-function createHarness(ordering: Pipelining = {}): Harness {
-  const lab = new Harness(ordering);
+function createHarness(options: Partial<ClientServerOptions> = {}): Harness {
+  const lab = new Harness(options);
   harnesses.push(lab);
   return lab;
 }
@@ -211,3 +210,18 @@ test.each([0, 1, 3 * MAX_PIPELINE])(
     expect(received.match(/k\d+/g) ?? []).toEqual(keys);
   },
 );
+
+test('rejects only the newer deletions while a peer cannot decode them', async () => {
+  let isOutdated = true;
+  const lab = createHarness({ hasOutdatedPeer: () => isOutdated });
+  const send = async (lines: readonly string[]): Promise<boolean[]> => {
+    const socket = await lab.open();
+    const received = replies(socket, lines.length);
+    socket.write(lines.map((line) => `${line}\r\n`).join(''));
+    return (await received).map((reply) => 'message' in reply && /upgraded/.test(reply.message));
+  };
+  const lines = ['GETDEL k', 'DEL k', 'DELIFEQ k v', 'DELEX k', 'DELEX k IFEQ v'];
+  expect(await send(lines)).toEqual([true, false, true, false, true]);
+  isOutdated = false;
+  expect(await send(lines)).not.toContain(true);
+});

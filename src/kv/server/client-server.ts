@@ -6,6 +6,8 @@ import { createServer, type Server, type Socket } from 'node:net';
 import type { KeyLike } from '../../base/key-view.ts';
 import type { Result } from '../../base/operation.ts';
 import { type BorrowedResult, type CommandLike, retainResult } from '../codec/borrowed-command.ts';
+import { getEncodedName } from '../codec/command-codec.ts';
+import { failure } from '../protocols/results.ts';
 import { rejectConnection } from '../../cluster/local/socket-owner.ts';
 import type { HostCommandHandler } from './host-command.ts';
 import { ClientAccess } from './client-access.ts';
@@ -31,6 +33,7 @@ const MAX_CONNECTIONS = 10_000;
  */
 export const MAX_FLUSH_BYTES = 1024 * 1024;
 const MIN_SHARE_BYTES = 16 * 1024;
+const NEEDS_UPGRADE = failure('ERR', 'this command is available once all replicas are upgraded');
 
 export interface ClientServerOptions extends Pipelining {
   /** Submits a request to the state machine. Its result is returned through `reply`. */
@@ -42,6 +45,8 @@ export interface ClientServerOptions extends Pipelining {
   readonly wake: () => void;
   /** See `Protocol.isKeyIdle`. */
   readonly isKeyIdle?: (key: KeyLike) => boolean;
+  /** Reports whether a linked peer cannot decode the variants of `delete`, as during a rolling upgrade. */
+  readonly hasOutdatedPeer?: () => boolean;
   readonly memoryLimit?: Submitter['memoryLimit'];
   readonly diskLimit?: Submitter['diskLimit'];
 }
@@ -183,7 +188,13 @@ export class ClientServer implements Submitter {
   submit(request: ClientRequest): void {
     if (request.command.f === 'edit') this.#edits.add(request);
     else if (request.replacesCollection === true) submitReplacement(request, this.#submitStep);
+    else if (this.#isTooNew(request.command)) request.take(NEEDS_UPGRADE);
     else this.#submitToMachine(request);
+  }
+
+  #isTooNew(command: CommandLike): boolean {
+    if (command.f !== 'delete' || getEncodedName(command) === 'delete') return false;
+    return this.#options.hasOutdatedPeer?.() === true;
   }
 
   #submitToMachine(request: ClientRequest): void {

@@ -21,7 +21,7 @@ const TEMPLATES = {
     'zadd S V,zadd S V S V S V,zadd S V S,zrem V V,zpopmin,zpopmax,zpopmin N,zpopmax N,zcard,zscore V,' +
     'zrange N N,zrange 0 -1 withscores',
   stream: 'xadd I V V,xadd I V V V V,xadd 9-* V V,xadd I V V V,xlen,xrange B B,xrange - + count N',
-  any: 'del,type,exists,get,set V,setnx V,getset V,append V,incr,strlen,getrange N N,set V xx,set V xx get,mget none,set V nx get,llen x',
+  any: 'del,type,exists,get,set V,setnx V,getset V,getdel,append V,incr,strlen,getrange N N,set V xx,set V xx get,mget none,set V nx get,llen x',
 };
 
 const UNUSUAL_SCORES = ['1e20', '-1e17', '1e16', '0x10', '-0X1.8p1', '0x.8', '0x', '0x1p1024'];

@@ -10,6 +10,8 @@ import { FIRST_INCARNATION } from './identity.ts';
 export interface Introduction extends ClusterRecord {
   /** Whether every initial member has accepted the sender's directory. */
   readonly isEstablished?: boolean;
+  /** Whether the sender can decode `GETDEL` and `DELIFEQ`. The builds up to `fb6e737b` cannot. */
+  readonly hasDeleteVariants?: boolean;
 }
 
 export interface LinkEnd extends Introduction {

@@ -100,7 +100,7 @@ export class WriteWindow {
 
   /** The first write of a pipeline stands for the others, so that small writes need no loop. */
   #countBytes({ command, pipeline }: ClientRequest): number {
-    if (command.f === 'get' || command.f === 'add' || command.f === 'delete') return 0;
+    if (command.f === 'get' || command.f === 'add' || !('value' in command)) return 0;
     if (command.f === 'edit' || command.f === 'append')
       return command.value.length + this.#countValueBytes(command.key);
     return command.value.length * (pipeline?.length ?? 1);

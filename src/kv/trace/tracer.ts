@@ -168,6 +168,7 @@ function formatCommand(command: Command): string {
     case 'add':
       return `add ${command.delta}`;
     case 'delete':
+      return 'value' in command ? `delete if ${formatValue(command.value)}` : command.f;
     case 'edit':
     case 'session':
       return command.f;
