@@ -218,7 +218,7 @@ describe('completion and help', () => {
   const nodes = ['n1', 'n2', 'n3'];
   test.each([
     ['par', ['partition ']],
-    ['GE', ['GET ', 'GETSET ', 'GETRANGE ']],
+    ['GE', ['GET ', 'GETSET ', 'GETDEL ', 'GETRANGE ']],
     ['connect ', ['n1 ', 'n2 ', 'n3 ']],
     ['partition n1 / n', ['n1 ', 'n2 ', 'n3 ']],
     ['get g', ['greeting ']],

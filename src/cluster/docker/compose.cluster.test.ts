@@ -34,6 +34,7 @@ interface Service {
   readonly read_only: boolean;
   readonly tmpfs: readonly string[];
   readonly restart: string;
+  readonly environment: readonly string[];
 }
 const { services, networks, volumes, secrets } = parse(readFileSync(FILE, 'utf8')) as {
   readonly services: Readonly<Record<string, Service>>;
@@ -49,11 +50,12 @@ const { services, networks, volumes, secrets } = parse(readFileSync(FILE, 'utf8'
 test('the compose file uses only keys that this test covers, and no privileged options', () => {
   for (const service of Object.values(services)) {
     const { image, entrypoint, command, networks: nets, ports, ...rest } = service;
-    const { volumes: data, secrets, tmpfs, restart, ...rights } = rest;
+    const { volumes: data, secrets, tmpfs, restart, environment, ...rights } = rest;
+    expect(environment).toEqual(['HERMES_PASSWORD']);
     expect([image, entrypoint.length, command.length, restart]).toEqual([
       'hermes:latest',
       2,
-      8,
+      9,
       'on-failure',
     ]);
     expect(Object.keys(nets)).toEqual(['replicas']);
