@@ -2,18 +2,21 @@
  * Runs the `LocalDriver` in the supervisor or, if it creates networks or mounts, in a child of `unshare`. When that
  * exits, the kernel kills the child and removes everything that it created.
  */
-import { extname } from 'node:path';
+import { extname, join } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
 import { fileURLToPath } from 'node:url';
+import type { NodeName } from '../../base/operation.ts';
 import { exportSecrets, followCredentials } from '../../base/secrets.ts';
 import { createRemote, Rpc } from '../control/rpc.ts';
-import type { Driver, DriverConfig, DriverEvent, Emit, MemberSpec } from '../driver.ts';
+import type { Command, Driver, DriverConfig, DriverEvent, Emit, MemberSpec } from '../driver.ts';
 import { currentPrivilege, unshareCommand } from '../netns/unshare.ts';
 import { observeChild } from '../observe-child.ts';
 import { createProxy } from '../proxy/create-proxy.ts';
 import { forward } from '../proxy/forward.ts';
 import { FILES } from '../state/state-directory.ts';
 import { spawnGroup } from '../watchdog.ts';
+import { awaitWrite } from './await-write.ts';
+import { DataLinks } from './data-links.ts';
 import { LocalDriver, type LocalOptions } from './local-driver.ts';
 
 /** How long the child may take to exit gracefully. */
@@ -62,13 +65,23 @@ export default async function createDriver(
     const direct = clientPorts.has(port) ? [{ path: FILES.socket(dir, node) }] : [];
     forward(client, [...direct, { path: FILES.forward(dir, node, port) }]);
   };
+  const dataLinks = new DataLinks(join(dir, 'data'), child.pid);
+  let linked: Promise<void> | undefined;
   return createRemote<LocalDriver>(() => rpc, {
     ...ABSENT,
+    ...(disks === 'mounted' && {
+      async start(node: NodeName, program: Command) {
+        await (linked ??= dataLinks.create(remote.bindMount));
+        await remote.start(node, program);
+      },
+      awaitWrite: (node: NodeName) => awaitWrite(dataLinks.getBackingDirectory(node)),
+    }),
     forward: ownNetwork ? forwardBySocket : undefined,
     async create(members: readonly MemberSpec[]) {
       await remote.importSecrets(exportSecrets());
       followCredentials((form) => void remote.addCredential(form).catch(() => {}));
       for (const { ports } of members) clientPorts.add(ports[0]);
+      for (const { node } of members) dataLinks.add(node);
       return remote.create(members);
     },
     async destroy() {

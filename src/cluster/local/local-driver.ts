@@ -14,6 +14,7 @@ import type { NodeDisk } from '../disk/node-disk.ts';
 import type { Address, Command, DriverConfig, Emit, MemberSpec, Placement } from '../driver.ts';
 import { LOOPBACK } from '../ports.ts';
 import type { IptablesName } from '../netns/site.ts';
+import { runTool } from '../netns/tool.ts';
 import type { Privilege } from '../netns/unshare.ts';
 import { forward } from '../proxy/forward.ts';
 import type { LinkProxy } from '../proxy/link-proxy.ts';
@@ -75,6 +76,10 @@ export class LocalDriver extends Machine {
     // A stale socket from a killed process would prevent the new one from listening.
     rmSync(FILES.socket(dir, node), { force: true });
     await super.start(node, program);
+  }
+
+  async bindMount(source: string, target: string): Promise<void> {
+    await runTool(['mount', '-n', '--bind', source, target]);
   }
 
   async disk(node: NodeName, request: DiskRequest): Promise<DiskResult> {
