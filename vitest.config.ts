@@ -54,6 +54,8 @@ const NATIVE = {
 const NEEDS_IDLE_MACHINE = [
   // The scripts lose unsynced pages, which a `sync` in another test, such as Galera's state transfer, would write.
   'scripts/docs/reports.nightly.test.ts',
+  // This file calls `sync`, which reaches every mounted disk on the machine, and expects no such call from others.
+  'src/cluster/disk/agent.cluster.test.ts',
   // Two boots pause at the same time only if no other process takes QEMU's core at that moment (`serializeThreads`).
   'commands/exact.nightly.test.ts',
   // These hunts need more than two clusters to find their bugs in time.

@@ -34,7 +34,7 @@ export const DEFINED_ELSEWHERE: Readonly<Record<string, string>> = {
     'action, always, assertion, custom, eventually, http, no-recovery, observation, settle, sometimes',
   '[Tutorial](../guides/tutorial.md)': 'seed',
   '[Unknown verdicts](../guides/unknown.md)':
-    'aborted-socket, ambiguous, budget, fault-not-applied, initial-check, livelock, lost, no-response, not-atomic, not-confirmed, not-proved, not-recovered, not-settled, nothing-to-check, skipped-check, supervisor, unknown',
+    'aborted-socket, ambiguous, budget, fault-not-applied, initial-check, livelock, lost, no-response, not-atomic, not-confirmed, not-proved, not-recovered, not-settled, nothing-to-check, skipped-check, supervisor, unknown, unsupported-call',
   '[Workloads](workloads.md)': 'damaged-value, mutex, workload',
 };
 

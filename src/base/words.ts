@@ -668,6 +668,10 @@ unknown
 The verdict when hermes found no anomaly but cannot call the run valid, and the only cause of exit code 2. For example, the check reached a limit, nothing was observed, a fault never took effect, or the cluster did not recover. The summary gives the reason, and docs/guides/unknown.md lists the remedies.
 hermes fuzz --unknown-ok
 
+unsupported-call, EOPNOTSUPP
+This reason for an unknown verdict means that a node crashed, and its log names the error of a call that the FUSE mount for disk faults does not support, such as hole punching. Select faults that need no mount.
+hermes fuzz --target etcd --nemesis partition,kill,pause
+
 updates, contended
 The operations of a run that changed data. An update contended if another client tried to update the same key while it was in flight. A run without updates is unknown, and one with few is a weak pass.
   updates      106 succeeded, of which 50 contended with another for a key

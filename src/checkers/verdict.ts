@@ -31,6 +31,7 @@ export type UnknownReason =
   | 'fault-not-applied'
   | 'beyond-promise'
   | 'aborted-socket'
+  | 'unsupported-call'
   | 'initial-check'
   | 'no-response'
   | 'not-served'

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import type { NodeName } from '../base/operation.ts';
 import { UserError } from '../base/user-error.ts';
+import { explainUnsupportedCall } from './disk/unsupported-calls.ts';
 import { findExitError, formatStatus } from './exits/classify-exit.ts';
 import type { Exit } from './exits/assess-exit.ts';
 import { lastLines } from './local/node-process.ts';
@@ -34,9 +35,10 @@ export class EarlyExitError extends UserError {
     const isDisplaced = error !== undefined && !exit.log.includes(error);
     const log = [...(isDisplaced ? [error, '…'] : []), ...exit.log].join('\n  ');
     const foreground = exit.code === 0 && 'Its command must stay in the foreground.';
+    const mount = exit.unsupportedCall && explainUnsupportedCall(exit.unsupportedCall);
     super(
       `${exit.node} exited before it was ready (${formatStatus(exit)})${log === '' ? '.' : ':'}`,
-      [log, foreground].filter(Boolean).join('\n') || 'It printed nothing.',
+      [log, foreground, mount].filter(Boolean).join('\n') || 'It printed nothing.',
     );
     this.exit = exit;
   }

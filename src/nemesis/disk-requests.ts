@@ -21,7 +21,7 @@ export type PowerLoss = 'unsynced' | 'torn' | 'entries';
 export type Damage = 'bitflip' | 'truncate' | 'stale';
 
 export type DiskRequest =
-  /** Makes everything durable, because `sync(2)` and `syncfs(2)` do not reach a FUSE server. */
+  /** Makes everything durable. */
   | { readonly op: 'flush' }
   /** Replaces the failures. It returns `writesFailed`, `syncsFailed` and `syncsDelayed` since the previous `fail` request. */
   | { readonly op: 'fail'; readonly failures: DiskFailures }
@@ -37,6 +37,8 @@ export type DiskRequest =
    * `bytesWritten` since the previous cut or flush.
    */
   | { readonly op: 'cut'; readonly loss: PowerLoss; readonly seed: number }
+  /** Returns as `detail` a call that the mount does not support, if it has failed with an error that these lines name. */
+  | { readonly op: 'unsupported'; readonly log: readonly string[] }
   /** Saves a copy of the matching files, which `stale` damage restores. The node may be running. */
   | { readonly op: 'copy'; readonly files: readonly string[] }
   /**

@@ -6,6 +6,7 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { cases, TEST_SEED } from '../../base/cases.case.ts';
 import { given } from '../../base/given.ts';
@@ -230,6 +231,74 @@ describe.skipIf(!supported)(`a mounted disk${skipped}`, () => {
     const lost = names.filter((name) => read(`durable/${name}`) !== 'x'.repeat(4096));
     expect(names).toHaveLength(17);
     expect(lost.sort()).toEqual(['unsynced-direct', 'unsynced-mmap', 'unsynced-write']);
+  });
+
+  test.each([
+    ['syncfs', 'ctypes.CDLL(None).syncfs(fd)'],
+    ['sync', 'os.sync()'],
+  ])('keeps exactly what precedes the last of many calls of %s', async (name, call) => {
+    const program = `
+fd = os.open('${name}-mapped', os.O_CREAT | os.O_RDWR); os.ftruncate(fd, 1); memory = mmap.mmap(fd, 1)
+for index in range(1, 51):
+    with open('${name}-%d' % index, 'w') as file: file.write('x')
+    memory[0] = index; ${call}
+print(); sys.stdin.read()`;
+    const child = namespace.python(program);
+    await once(child.stdout, 'data');
+    await kill(child);
+    expect((await cut('entries')).counters).toMatchObject({ bytesDropped: 0, entriesDropped: 0 });
+    expect([read(`${name}-50`), read(`${name}-mapped`)]).toEqual(['x', String.fromCodePoint(50)]);
+    write(`${name}-late`, 'x');
+    expect((await cut()).detail).toBe(`dropped 1 bytes of ${name}-late`);
+  });
+
+  test('takes neither the age of its own dirty page nor its renewal for a sync (nightly)', async () => {
+    for (let second = 0; second < 40; second++) {
+      write('aged', 'x', { flag: 'a' });
+      await sleep(1000);
+      expect((await cut()).counters['bytesDropped'], `after ${second} s`).toBe(1);
+    }
+    write('aged', 'x', { flag: 'a' });
+    await namespace.shell('sync -f .');
+    await cut();
+    expect(read('aged')).toBe('x');
+  });
+
+  test('treats extended attributes and unnamed files as a real directory does', async () => {
+    const script = `
+def attempt(call, *args):
+    try: print(call(*args))
+    except OSError as error: print(errno.errorcode[error.errno])
+libc = ctypes.CDLL(None, use_errno=True)
+fd = os.open('.', os.O_TMPFILE | os.O_RDWR, 0o640); os.write(fd, b'data'); print(os.fstat(fd).st_nlink)
+for flags in os.XATTR_REPLACE, os.XATTR_CREATE, os.XATTR_CREATE, os.XATTR_REPLACE, 0:
+    attempt(os.setxattr, fd, 'user.é', b'\\0value%d' % flags * 40, flags); attempt(os.getxattr, fd, 'user.é')
+os.setxattr(fd, 'user.empty', b''); print(sorted(os.listxattr(fd)), os.getxattr(fd, 'user.empty'))
+print(libc.fgetxattr(fd, 'user.é'.encode(), None, 0))
+for _ in range(2): attempt(os.removexattr, fd, 'user.é')
+os.fsync(fd); print(libc.linkat(-100, b'/proc/self/fd/%d' % fd, -100, b'named', 0x400)); os.close(fd)
+print(os.stat('named').st_nlink, os.stat('named').st_mode, os.listxattr('named'), open('named').read())
+os.system('cp -p named copy; stat -c %a copy')`;
+    const real = await output(
+      namespace.python(`os.chdir('${fs.mkdtempSync(join(scratch, 'real-'))}')${script}`),
+    );
+    expect(real).toMatch(/data\n640$/);
+    expect(await output(namespace.python(script))).toBe(real);
+    await cut();
+    expect(read('named')).toBe('data');
+  });
+
+  test('names an unsupported call only after it has failed with an error that the log names', async () => {
+    const find = async (line: string): Promise<string | undefined> =>
+      (await disk.request({ op: 'unsupported', log: [line] })).detail;
+    expect(await find('cannot swap: Invalid argument')).toBeUndefined();
+    await output(
+      namespace.python(`
+for name in 'ab': open(name, 'w').close()
+ctypes.CDLL(None).renameat2(-100, b'a', -100, b'b', 2)`),
+    );
+    expect(await find('cannot swap: Invalid argument')).toContain('RENAME_EXCHANGE');
+    expect(await find('Inappropriate ioctl for device')).toBeUndefined();
   });
 
   test('serves nothing from the caches of the kernel after a power loss', async () => {

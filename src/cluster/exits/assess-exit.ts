@@ -42,6 +42,8 @@ export interface Exit extends ExitStatus {
   readonly lost?: string;
   /** If set, the node's command is still running, but its port has been closed for this long. */
   readonly closedMs?: number;
+  /** A call that the FUSE mount has rejected with an error that the end of the log names. */
+  readonly unsupportedCall?: string;
 }
 
 export interface ExcusedExit extends Exit {

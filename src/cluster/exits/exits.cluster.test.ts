@@ -1,5 +1,5 @@
 /** Runs the built command on stores whose nodes exit. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { start } from '../../cli/start.case.ts';
@@ -73,8 +73,8 @@ function fuzz(exit: string, mayExit: string) {
   return fuzzWith(prelude, mayExit, '--nemesis none --ops 400');
 }
 
-/** Runs a store whose nodes execute `prelude` at each start. */
-function fuzzWith(prelude: string, mayExit: string, flags: string) {
+/** Runs a store whose nodes execute `prelude` at each start. `members` are added to its target. */
+function fuzzWith(prelude: string, mayExit: string, flags: string, members = '') {
   const target = join(testDirectory(), 'target.mjs');
   writeFileSync(
     target,
@@ -83,6 +83,7 @@ function fuzzWith(prelude: string, mayExit: string, flags: string) {
     export default {
       ...correct,
       mayExit: ${mayExit},
+      ${members}
       program(node) {
         const { command, args } = correct.program(node);
         return { command, args: args.with(1, ${JSON.stringify(prelude)} + args[1]), env: { DATA: node.dataDir } };
@@ -125,4 +126,36 @@ test.each([
   const flags = '--nodes 3 --nemesis corrupt:bitflip --time-limit 4 --failover 0.3';
   const { code, stdout } = await fuzzWith(prelude, '[]', flags);
   expect([code, stdout]).toEqual([expected, expect.stringMatching(summary)]);
+});
+
+const canMount = process.getuid?.() === 0 && existsSync('/dev/fuse');
+const ON_FUSE = '--nodes 1 --nemesis power:all --time-limit 3 --nemesis-interval 1';
+
+test.runIf(canMount).each([
+  ['fallocate --punch-hole --length 1 file', /unknown +The FUSE mount .* not support fallocate/],
+  ['echo Operation not supported >&2; false', /n1 crashed/],
+])('a crash on the mount after `%s`', async (command, summary) => {
+  const prelude = `{
+    let requests = 0;
+    require('node:diagnostics_channel').subscribe('http.server.request.start', () => {
+      if (++requests === 20) require('node:child_process').execSync('echo x >file; ${command}', { encoding: 'utf8' });
+    });
+  }`;
+  expect((await fuzzWith(prelude, '[]', ON_FUSE)).stdout).toMatch(summary);
+});
+
+test.runIf(canMount)("the target's code reaches the files and sockets on the mount", async () => {
+  const prelude = `{
+    require('node:fs').rmSync('socket', { force: true });
+    require('node:net').createServer((socket) => socket.end(require('node:fs').readFileSync('question'))).listen('socket');
+  }`;
+  const ready = `async ready(node, signal) {
+    await correct.ready(node, signal);
+    process.getBuiltinModule('fs').writeFileSync(node.dataDir + '/question', 'echo');
+    const socket = process.getBuiltinModule('net').connect(node.dataDir + '/socket');
+    if (String(await socket.toArray()) !== 'echo') throw new Error('wrong response');
+  },`;
+  expect((await fuzzWith(prelude, '[]', ON_FUSE, ready)).stdout).toMatch(
+    /final write +accepted by n1/,
+  );
 });

@@ -19,6 +19,8 @@ import { nameOfSpec, restoreTarget } from '../target/restore-target.ts';
 import type { TargetSecret, TargetSpec } from '../target/target-spec.ts';
 import { createHandler, createObjectHandler, type Methods, Rpc } from '../control/rpc.ts';
 import type { Driver, DriverEvent } from '../driver.ts';
+import { namesUnsupportedError } from '../disk/unsupported-calls.ts';
+import { findExitError } from '../exits/classify-exit.ts';
 import { matchDeclared } from '../exits/declared-exits.ts';
 import { type ExitEvent, assessExit } from '../exits/assess-exit.ts';
 import { removeClusterDirectory } from '../state/data-directory.ts';
@@ -92,7 +94,7 @@ export class Supervisor {
     this.#cluster.handleEvent(event);
     if (this.#stopping.signal.aborted) return;
     if (event.type === 'exit' || event.type === 'excused-exit')
-      return this.#emit(this.#reviewExit(event));
+      return void this.#reportExit(this.#reviewExit(event));
     if (event.type === 'lost') {
       process.stderr.write(`${event.reason}\n`);
       // The log is removed with the cluster's directory, so the run needs its own copy of the reason.
@@ -116,6 +118,15 @@ export class Supervisor {
     const reviewed = this.#members.reviewExit(assessed);
     if (isDesigned && !reviewed.circumstances?.membership) this.#restart(node).catch(() => {});
     return reviewed;
+  }
+
+  /** Only an exit that the mount may have caused waits for a query of the disk. */
+  async #reportExit(exit: ExitEvent): Promise<void> {
+    const log = [findExitError(exit) ?? '', ...exit.log];
+    if (this.#config.disks !== 'mounted' || !namesUnsupportedError(log)) return this.#emit(exit);
+    const query = this.#cluster.driver.disk?.(exit.node, { op: 'unsupported', log });
+    const result = await query?.catch(() => undefined);
+    this.#emit({ ...exit, ...given({ unsupportedCall: result?.detail }) });
   }
 
   /** Restarts a node as a process manager would, once no fault keeps it down. */

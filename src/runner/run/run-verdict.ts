@@ -14,6 +14,7 @@ import { findInternal, findStuck, listCrashes, listViolations } from './run-anom
 import type { RunContext, RunEvents, RunFacts } from './run-facts.ts';
 import { listUnmet, type Requirements } from './run-obligations.ts';
 import * as doubts from './unknown-reasons.ts';
+import { excuseUnsupportedCall } from './unsupported-call.ts';
 
 type Rule<F = Finding> = F extends Finding
   ? readonly [F['effect'], (facts: RunFacts) => F['value'] | readonly F['value'][] | undefined]
@@ -47,6 +48,7 @@ const RULES: readonly Rule[] = [
   ['excuse', beyondPromise],
   ['excuse', doubts.clockMoved],
   ['excuse', excuseAbortedSocket],
+  ['excuse', excuseUnsupportedCall],
   ['excuse', excuseExhaustion],
   [
     'weak',

@@ -182,7 +182,9 @@ export function withoutShared(
   if (run.class === 'wasted' || counted[0] === undefined) return run;
   // Only the first run reads the logs, so the others describe the same crash without its panic.
   const identify = ({ status, signature }: RunFailure): string =>
-    /^(?:crash|aborted-socket)/.test(signature) ? 'crash' : `${status} ${signature}`;
+    /^(?:crash|aborted-socket|unsupported-call)/.test(signature)
+      ? 'crash'
+      : `${status} ${signature}`;
   const seen = new Set(counted.flatMap(({ failures }) => failures.map(identify)));
   const { diskSteps: _, excusedExits: __, ...unshared } = run;
   return {

@@ -92,12 +92,19 @@ export class FileSystem {
     return parent.entries.get(name) ?? fail('ENOENT');
   }
 
-  create(parent: Inode, name: string, mode: number, { uid, gid }: Owner): Inode {
+  create(parent: Inode, name: string, mode: number, owner: Owner): Inode {
     checkVacant(parent, name);
+    const inode = this.createUnnamed(parent, mode, owner);
+    this.#change([[parent, name, inode]]);
+    return inode;
+  }
+
+  /** Creates a file as `O_TMPFILE` does. Its location only serves to name its disk steps. */
+  createUnnamed(parent: Inode, mode: number, { uid, gid }: Owner): Inode {
     const inheritedBit = parent.mode & S_ISGID;
     const inode = this.allocate(mode, { uid, gid: inheritedBit ? parent.gid : gid });
     if (inode.isDirectory) inode.mode |= inheritedBit;
-    this.#change([[parent, name, inode]]);
+    inode.location = { directory: parent, name: 'O_TMPFILE' };
     return inode;
   }
 
@@ -160,6 +167,10 @@ export class FileSystem {
 
   flush(): void {
     this.bytesWritten = 0;
+    this.syncAll();
+  }
+
+  syncAll(): void {
     for (const inode of this.#dirty.keys()) this.#syncContents(inode);
     this.#log.commitWhile(() => true);
   }

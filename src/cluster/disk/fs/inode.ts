@@ -12,6 +12,8 @@ export class Inode {
   readonly contents: FileContents;
   /** A directory's entries. Names and link targets are bytes, decoded as Latin-1. */
   readonly entries = new Map<string, Inode>();
+  /** The extended attributes. */
+  readonly attributes = new Map<string, Buffer>();
   /** The entry that was last made for it, which remains known after its removal. The root has none. */
   location: { readonly directory: Inode; readonly name: string } | undefined;
   target = '';

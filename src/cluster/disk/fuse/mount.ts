@@ -6,6 +6,7 @@
  */
 import { spawn } from 'node:child_process';
 import { statfs } from 'node:fs/promises';
+import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AGENT_ENTRY, connectDisk } from '../agent-client.ts';
 import type { DiskRequest, DiskResult } from '../../../nemesis/disk-requests.ts';
@@ -13,6 +14,7 @@ import { runTool } from '../../netns/tool.ts';
 import type { NodeDisk } from '../node-disk.ts';
 import { CACHE_TIMEOUT_MS } from './protocol.ts';
 import { LIFELINE_FD, UNMOUNT_FLAGS } from './server.ts';
+import { startSyncWatcher } from './sync-watcher.ts';
 
 /** The kernel measures cache timeouts in ticks of up to 10 ms, and rounds up. */
 const CACHE_EXPIRY_MS = CACHE_TIMEOUT_MS + 30;
@@ -33,6 +35,11 @@ export async function mountDirectory(directory: string): Promise<NodeDisk> {
   const wake = (): Promise<unknown> => statfs(directory).catch(() => {});
   let lastWake = wake();
   await lastWake;
+  const caveat = await startSyncWatcher(directory, child.stdio[LIFELINE_FD] as Readable).then(
+    () => undefined,
+    ({ message }: Error) =>
+      `only fsync counted, because this Node cannot observe sync and syncfs (${message})`,
+  );
 
   const request = async (request: DiskRequest): Promise<DiskResult> => {
     // Pages that were modified through mmap are still in the kernel.
@@ -45,9 +52,11 @@ export async function mountDirectory(directory: string): Promise<NodeDisk> {
     const settled = Promise.allSettled([response]);
     do await wake();
     while (!(await Promise.race([settled, sleep(WAKE_INTERVAL_MS, false)])));
+    if (request.op !== 'cut') return response;
     // Invalidating the caches with a notification could block on a lock whose holder is waiting for the server.
-    if (request.op === 'cut') await sleep(CACHE_EXPIRY_MS);
-    return response;
+    await sleep(CACHE_EXPIRY_MS);
+    const result = await response;
+    return caveat && result.detail ? { ...result, detail: `${result.detail}; ${caveat}` } : result;
   };
 
   const close = async (): Promise<void> => {

@@ -1,9 +1,11 @@
 /** Translates FUSE requests into calls of the file system. The kernel has already checked permissions and types. */
 import { constants } from 'node:fs';
 import { constants as os } from 'node:os';
+import type { UnsupportedError } from '../unsupported-calls.ts';
 import { PAGE } from '../fs/file-contents.ts';
 import { type FileSystem, FileSystemError, MAX_NAME_LENGTH } from '../fs/file-system.ts';
 import { currentTime, type Inode } from '../fs/inode.ts';
+import * as attributes from './extended-attributes.ts';
 import type { FailureInjector } from './failure-injector.ts';
 import {
   encodeAttributes,
@@ -25,15 +27,27 @@ export type Operations = (request: FuseRequest) => void;
 /** An operation returns nothing if it needs no response or responds later. */
 type Operation = (request: FuseRequest, inode: Inode) => Response | void;
 
-const { EINVAL, ENOSYS, EOPNOTSUPP } = os.errno;
+const { ENOSYS, ENOTTY } = os.errno;
 const FOPEN_KEEP_CACHE = 2;
 const FALLOC_FL_KEEP_SIZE = 1;
 const RENAME_NOREPLACE = 1;
+const TERMINAL_IOCTL = 0x54;
+const S_ISUID = 0o4000;
+const S_ISGID = 0o2000;
 
-export function createOperations(fs: FileSystem, failures: FailureInjector): Operations {
+/** `unsupported` collects the calls that the mount has rejected although ext4 supports them, with their errors. */
+export function createOperations(
+  fs: FileSystem,
+  failures: FailureInjector,
+  unsupported: Map<string, UnsupportedError>,
+): Operations {
   const listings = new Map<number, Listing>();
   let lastHandle = 0;
 
+  const reject = (call: string, code: UnsupportedError): Response => {
+    unsupported.set(call, code);
+    return os.errno[code];
+  };
   const reference = (inode: Inode): Buffer => {
     inode.references += 1;
     return encodeEntry(inode);
@@ -55,8 +69,9 @@ export function createOperations(fs: FileSystem, failures: FailureInjector): Ope
   const operations: Record<keyof typeof OPCODE, Operation> = {
     init: encodeInit,
     statfs: () => {
-      const { blocks, bavail, bsize } = fs.store.capacity();
-      const sizes = [PAGE, MAX_NAME_LENGTH, bsize];
+      const { blocks, bavail, bsize, frsize } = fs.store.capacity();
+      // The counts are in units of `frsize`, which Node has reported since 26.1.
+      const sizes = [PAGE, MAX_NAME_LENGTH, frsize || bsize];
       return Buffer.concat([struct([blocks, bavail, bavail, 2 ** 24, 2 ** 24], sizes)], 80);
     },
     interrupt: (request) => failures.interrupt(request.body.readBigUInt64LE(0)),
@@ -71,6 +86,8 @@ export function createOperations(fs: FileSystem, failures: FailureInjector): Ope
       const valid = request.u32(0);
       if (valid & SET.size) fs.truncate(inode, request.u64(16));
       if (valid & SET.mode) inode.mode = request.u32(68);
+      if (valid & SET.killSetId)
+        inode.mode &= ~(S_ISUID | (inode.mode & constants.S_IXGRP ? S_ISGID : 0));
       if (valid & SET.uid) inode.uid = request.u32(76);
       if (valid & SET.gid) inode.gid = request.u32(80);
       if (valid & SET.atime) inode.atime = request.time(32, 56);
@@ -79,9 +96,22 @@ export function createOperations(fs: FileSystem, failures: FailureInjector): Ope
       return encodeAttributes(inode);
     },
 
+    ...attributes,
+    // The mount does not enforce ACLs, and `cp -p` falls back on `chmod` only if it cannot set one.
+    setxattr: (request, inode) =>
+      request.names(8)[0].startsWith('system.')
+        ? reject('setxattr of an ACL', 'EOPNOTSUPP')
+        : attributes.setxattr(request, inode),
+    // Many programs ask whether a file is a terminal, which fails on any file system.
+    ioctl: (request) => (request.body[13] === TERMINAL_IOCTL ? ENOTTY : reject('ioctl', 'ENOTTY')),
+
     lookup: (request, parent) => reference(fs.lookup(parent, request.names(0)[0])),
     create: (request, parent) => {
       const inode = create(request, parent, 16, request.u32(4));
+      return Buffer.concat([reference(inode), open(inode)]);
+    },
+    tmpfile: (request, parent) => {
+      const inode = fs.createUnnamed(parent, request.u32(4), request);
       return Buffer.concat([reference(inode), open(inode)]);
     },
     mkdir: (request, parent) =>
@@ -107,7 +137,9 @@ export function createOperations(fs: FileSystem, failures: FailureInjector): Ope
     rename: (request, parent) => rename(request, parent, 8),
     // The kernel enforces RENAME_NOREPLACE itself.
     rename2: (request, parent) =>
-      request.u32(8) & ~RENAME_NOREPLACE ? EINVAL : rename(request, parent, 16),
+      request.u32(8) & ~RENAME_NOREPLACE
+        ? reject('renameat2 with RENAME_EXCHANGE', 'EINVAL')
+        : rename(request, parent, 16),
 
     open: (_, inode) => open(inode),
     release: (_, inode) => {
@@ -129,7 +161,7 @@ export function createOperations(fs: FileSystem, failures: FailureInjector): Ope
     fallocate: (request, inode) => {
       const end = request.u64(8) + request.u64(16);
       const mode = request.u32(24);
-      if (mode & ~FALLOC_FL_KEEP_SIZE) return EOPNOTSUPP;
+      if (mode & ~FALLOC_FL_KEEP_SIZE) return reject(`fallocate with mode ${mode}`, 'EOPNOTSUPP');
       const errno = failures.checkWrite(request);
       if (errno === OK && mode === 0 && end > inode.size) fs.truncate(inode, end);
       return errno;

@@ -6,12 +6,13 @@ import type { Inode } from '../fs/inode.ts';
 // prettier-ignore
 export const OPCODE = {
   lookup: 1, forget: 2, getattr: 3, setattr: 4, readlink: 5, symlink: 6, mknod: 8, mkdir: 9, unlink: 10, rmdir: 11,
-  rename: 12, link: 13, open: 14, read: 15, write: 16, statfs: 17, release: 18, fsync: 20, init: 26, opendir: 27,
-  readdir: 28, releasedir: 29, fsyncdir: 30, create: 35, interrupt: 36, batchForget: 42, fallocate: 43, rename2: 45,
+  rename: 12, link: 13, open: 14, read: 15, write: 16, statfs: 17, release: 18, fsync: 20, setxattr: 21, getxattr: 22,
+  listxattr: 23, removexattr: 24, init: 26, opendir: 27, readdir: 28, releasedir: 29, fsyncdir: 30, create: 35,
+  interrupt: 36, ioctl: 39, batchForget: 42, fallocate: 43, rename2: 45, tmpfile: 51,
 } as const;
 
 /** The bits with which `setattr` selects its fields. */
-export const SET = { mode: 1, uid: 2, gid: 4, size: 8, atime: 16, mtime: 32 };
+export const SET = { mode: 1, uid: 2, gid: 4, size: 8, atime: 16, mtime: 32, killSetId: 2048 };
 /** The flag of a write with which the kernel writes back a mapped page. */
 export const FUSE_WRITE_CACHE = 1;
 
@@ -101,14 +102,16 @@ export function struct(wide: readonly (number | bigint)[], narrow: readonly numb
 
 /**
  * Without FUSE_WRITEBACK_CACHE, every write reaches the server at once. Without FUSE_ASYNC_DIO, the kernel follows
- * every synchronous write with an fsync. Without the flags for locks, it implements them itself.
+ * every synchronous write with an fsync. Without the flags for locks, it implements them itself. Without
+ * FUSE_HANDLE_KILLPRIV_V2, it would ask for `security.capability` before every write.
  */
 export function encodeInit(): Buffer {
   const asyncRead = 1;
   const bigWrites = 1 << 5;
   const parallelDirops = 1 << 18;
   const maxPages = 1 << 22;
-  const flags = asyncRead | bigWrites | parallelDirops | maxPages;
+  const handleKillprivV2 = 1 << 28;
+  const flags = asyncRead | bigWrites | parallelDirops | maxPages | handleKillprivV2;
   const backgroundLimits = 1024 | (1024 << 16);
   const fields = [7, 31, MAX_WRITE_BYTES, flags, backgroundLimits, MAX_WRITE_BYTES, 1];
   return Buffer.concat([struct([], [...fields, MAX_WRITE_BYTES / PAGE])], 64);

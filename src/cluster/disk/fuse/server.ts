@@ -1,7 +1,7 @@
 /** Mounts the file system over a directory and serves the kernel's requests and the agent's. */
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { openSync, read, readSync, writeSync } from 'node:fs';
+import { openSync, read, readFileSync, readSync, writeSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { Worker } from 'node:worker_threads';
@@ -14,12 +14,14 @@ import { FileSystem } from '../fs/file-system.ts';
 import { importDirectory } from '../fs/import-directory.ts';
 import { cutPower } from '../fs/power-loss.ts';
 import type { DiskRequest, DiskResult } from '../../../nemesis/disk-requests.ts';
+import { findNamedCall, type UnsupportedError } from '../unsupported-calls.ts';
 import { FailureInjector } from './failure-injector.ts';
 import { createOperations } from './operations.ts';
 import { FuseRequest, MAX_REQUEST_BYTES, OPCODE } from './protocol.ts';
 import { StepTrap } from './step-trap.ts';
+import { SyncSentinels } from './sync-sentinels.ts';
 
-/** The agent holds the other end of this pipe. The server unmounts and exits when it closes. */
+/** The agent holds the other end of this pipe. The server unmounts and exits when it closes, and reports syncs on it. */
 export const LIFELINE_FD = 3;
 export const UNMOUNT_FLAGS = ['-l', '-n', '-c', '-i'];
 
@@ -39,6 +41,8 @@ interface Mount {
   readonly fs: FileSystem;
   readonly failures: FailureInjector;
   readonly trap: StepTrap;
+  readonly sentinels: SyncSentinels;
+  readonly unsupported: ReadonlyMap<string, UnsupportedError>;
 }
 
 export async function runServer(directory: string): Promise<void> {
@@ -64,7 +68,7 @@ async function start(directory: string): Promise<Mount> {
   const fs = new FileSystem(new BackingStore(BACKING_DIRECTORY));
   importDirectory(fs, '.', BACKING_DIRECTORY);
   const owner = `user_id=${process.getuid?.()},group_id=${process.getgid?.()}`;
-  const options = `fd=3,rootmode=40000,${owner},allow_other,default_permissions`;
+  const options = `fd=3,rootmode=40000,${owner},default_permissions${hasOtherUsers() ? ',allow_other' : ''}`;
   const args = ['-i', '-n', '-c', '-t', 'fuse', '-o', options, 'hermes', directory];
   const { status, error, stderr } = spawnSync('mount', args, {
     stdio: ['ignore', 'ignore', 'pipe', device],
@@ -76,15 +80,22 @@ async function start(directory: string): Promise<Mount> {
   const workerData = [...UNMOUNT_FLAGS, directory];
   await once(new Worker(WATCHDOG, { eval: true, workerData }), 'online');
   const failures = new FailureInjector(process.ppid);
-  const trap = new StepTrap(fs, createOperations(fs, failures), process.ppid);
-  return { device, fs, failures, trap };
+  const unsupported = new Map<string, UnsupportedError>();
+  const trap = new StepTrap(fs, createOperations(fs, failures, unsupported), process.ppid);
+  const sentinels = new SyncSentinels(fs, () => writeSync(LIFELINE_FD, '\n'));
+  return { device, fs, failures, trap, sentinels, unsupported };
+}
+
+/** `allow_other` shuts out all processes outside the user namespace, including the one that runs the target's code. */
+function hasOtherUsers(): boolean {
+  return !/^\s*\d+ +\d+ +1\s*$/.test(readFileSync('/proc/self/uid_map', 'latin1'));
 }
 
 /**
  * Reads requests with blocking calls, which is several times faster than the thread pool. The event loop runs only
  * while a request is waiting, and after `statfs`, with which the agent announces a request.
  */
-async function serve({ device, failures, trap }: Mount): Promise<never> {
+async function serve({ device, failures, trap, sentinels }: Mount): Promise<never> {
   const buffer = Buffer.alloc(MAX_REQUEST_BYTES);
   const readAsync = promisify(read);
   // The agent sends no `statfs` for `ready`, so the event loop keeps running until the first one.
@@ -101,7 +112,9 @@ async function serve({ device, failures, trap }: Mount): Promise<never> {
       throw error;
     }
     const request = new FuseRequest(device, buffer.subarray(0, length));
-    trap.handle(request);
+    const response = sentinels.intercept(request);
+    if (response === undefined) trap.handle(request);
+    else request.respond(response);
     if (request.opcode !== OPCODE.statfs) continue;
     announced = true;
     // Only the second turn is certain to include a poll for input.
@@ -110,9 +123,11 @@ async function serve({ device, failures, trap }: Mount): Promise<never> {
   }
 }
 
-async function control({ fs, failures, trap }: Mount, request: DiskRequest): Promise<DiskResult> {
+async function control(mount: Mount, request: DiskRequest): Promise<DiskResult> {
+  const { fs, failures, trap, sentinels, unsupported } = mount;
   switch (request.op) {
     case 'flush':
+      await sentinels.settle(false);
       fs.flush();
       return { counters: {} };
     case 'fail':
@@ -125,7 +140,10 @@ async function control({ fs, failures, trap }: Mount, request: DiskRequest): Pro
     case 'cut':
       failures.abortWaiters();
       trap.abortHeld();
+      await sentinels.settle(true);
       return cutPower(fs, request.loss, random(request.seed));
+    case 'unsupported':
+      return { counters: {}, ...given({ detail: findNamedCall(unsupported, request.log) }) };
     default:
       throw new Error(`unknown disk request "${request.op}"`);
   }
