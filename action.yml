@@ -13,7 +13,7 @@ inputs:
 runs:
   using: composite
   steps:
-    - uses: actions/setup-node@v6
+    - uses: actions/setup-node@v7
       with:
         node-version: 26
         package-manager-cache: false
@@ -41,7 +41,7 @@ runs:
         node "$GITHUB_ACTION_PATH/bin/run.js" hunt "${flags[@]}" --for "$BUDGET" --store "$STORE" |
           tee -a "$GITHUB_STEP_SUMMARY"
     - if: failure()
-      uses: actions/upload-artifact@v5
+      uses: actions/upload-artifact@v7
       with:
         name: ${{ inputs.artifact }}
         path: |

@@ -20,8 +20,8 @@ jobs:
       SEEDS: 1..20000
       SHARD: ${{ matrix.shard }}/${{ strategy.job-total }}
     steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-node@v6
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
           cache: npm
@@ -29,7 +29,7 @@ jobs:
       # The final job decides the verdict, so a shard fails only on an error (an exit code above 2).
       - name: Run
         run: npx --no -- hermes fuzz --runtime sim --seeds "$SEEDS" --shard "$SHARD" --json > "shard-${SHARD%/*}.json" || [ $? -le 2 ]
-      - uses: actions/upload-artifact@v5
+      - uses: actions/upload-artifact@v7
         if: always()
         with:
           name: shard-${{ matrix.shard }}
@@ -40,13 +40,13 @@ jobs:
     if: always()
     runs-on: ubuntu-latest
     steps:
-      - uses: actions/checkout@v5
-      - uses: actions/setup-node@v6
+      - uses: actions/checkout@v7
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
           cache: npm
       - run: npm ci
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v8
         with:
           pattern: shard-*
           merge-multiple: true

@@ -26,10 +26,10 @@ jobs:
       options: --privileged --init --cgroupns=host
       volumes: [/var/lib/docker]
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
@@ -39,7 +39,7 @@ jobs:
           CI_LOGS: /tmp/ci-logs
           CI_DOCKER_SOCKET: /run/hermes-docker.sock
       - if: failure()
-        uses: actions/upload-artifact@v5
+        uses: actions/upload-artifact@v7
         with:
           name: logs-${{ matrix.part }}
           path: /tmp/ci-logs
@@ -52,10 +52,10 @@ jobs:
       HERMES_TEST_CONTEXT: kind-kind
       TESTS: commands/kubernetes${{ github.event_name != 'schedule' && github.ref_type != 'tag' && '.cluster' || '' }}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
       # The tests build their images from this machine's programs.
@@ -75,10 +75,10 @@ jobs:
       matrix:
         os: [macos-latest, ubuntu-24.04-arm]
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
       - run: npm ci
