@@ -50,7 +50,8 @@ const LOG_HEAD_BYTES = 1 << 20;
 /** The test map has the options after their defaults were applied. The command line supplies those that it lacks. */
 async function readOptions(log: string): Promise<JepsenRun> {
   // The history can be checked without its log, so an unreadable one is no error.
-  const head = stripVTControlCharacters(await readHead(log, LOG_HEAD_BYTES).catch(() => ''));
+  const text = await readHead(log, LOG_HEAD_BYTES).catch(() => '');
+  const head = stripVTControlCharacters(text.replaceAll(/^\{".*/gm, toPlainEntry));
   const [, command = ''] = /jepsen\.core\W+Command line:\s*\n(.*)/.exec(head) ?? [];
   const resolve = parseTestMap(head);
   const find = (...names: string[]): string | undefined =>
@@ -72,6 +73,12 @@ async function readOptions(log: string): Promise<JepsenRun> {
     consistencyModels: models?.match(/[\w+-]+/g) ?? undefined,
     checkerOptions: Object.fromEntries(checkerOptions),
   };
+}
+
+/** With `--logging-json`, each entry of the log is a JSON object. */
+function toPlainEntry(line: string): string {
+  const { logger_name: logger, message } = parseRecord(line) ?? {};
+  return typeof logger === 'string' && typeof message === 'string' ? `${logger} ${message}` : line;
 }
 
 /** Returns a function that looks up an option. Jepsen logs the test as EDN, and `hermes maelstrom test` as JSON. */
