@@ -86,13 +86,21 @@ const MODES = [
 
 /**
  * The restart script. After a crash, the replication position must be recovered from the database. Like a service
- * manager, the script restarts a server that exits, which happens when its state transfer donor is partitioned away.
+ * manager, the script restarts a server that aborts while it joins, which happens when its state transfer donor is
+ * partitioned away. It passes any other exit on to hermes.
  */
 const RESTART_SCRIPT = `while :; do
+rm -f synced
 at=$(mariadbd "$@" --wsrep-recover --disable-log-error 2>&1 | sed -n 's/.*Recovered position: *//p' | tail -1)
-mariadbd "$@" \${at:+--wsrep-start-position=$at} && exit
+mariadbd "$@" --wsrep-notify-cmd="sh $PWD/notify.sh" \${at:+--wsrep-start-position=$at}
+status=$?
+[ ! -e synced ] && { [ $status = 1 ] || [ $status = 134 ]; } || exit $status
 sleep 1
 done`;
+
+/** The server runs this script with `--status NAME` at each change of its state. */
+const NOTIFY_SCRIPT =
+  'case $2 in synced) touch "${0%/*}/synced";; joiner) rm -f "${0%/*}/synced";; esac\n';
 
 export default galera('sync');
 
@@ -163,7 +171,7 @@ function program(node: NodeInfo, { bootstrap }: StartOptions): Program {
   const { name, run, dataDir, places = [] } = node;
   const self = places.find((node) => node.name === name) as NodePlace;
   const address = ({ host, ports }: NodePlace, port: string): string => `${host}:${ports[port]}`;
-  const server = mariadbProgram(node, {
+  const base = mariadbProgram(node, {
     'wsrep-on': 'ON',
     'wsrep-provider': `${dataDir}/${LIBRARY}`,
     'wsrep-provider-options': `gmcast.listen_addr=tcp://${address(self, 'group')};ist.recv_addr=${address(self, 'changes')}`,
@@ -176,6 +184,7 @@ function program(node: NodeInfo, { bootstrap }: StartOptions): Program {
     'binlog-format': 'ROW',
     'innodb-autoinc-lock-mode': 2,
   });
+  const server = { ...base, files: { 'notify.sh': NOTIFY_SCRIPT } };
   const link = ['sh', '-c', LINK_LIBRARY];
   const before = [link, ...server.before];
   if (!bootstrap)

@@ -11,6 +11,7 @@ import {
   resizeRedoLog,
 } from './mysql/database.ts';
 import { CRASHES, underFaults } from './shared/fault-caveats.ts';
+import { FIXED_LOCALE } from './shared/fixed-locale.ts';
 import { LONG_FORK_CAVEAT, sqlAccess } from './sql/operations.ts';
 import { LARGE_VALUE_BYTES } from './shared/value-limit.ts';
 
@@ -135,6 +136,6 @@ export function mariadbProgram(
     ],
     notAsRoot: true,
     // Each node has its own TMPDIR, because temporary files are named after the pid, which two nodes may share.
-    env: { TMPDIR: dataDir, MYSQL_PWD: password },
+    env: { ...FIXED_LOCALE, TMPDIR: dataDir, MYSQL_PWD: password },
   };
 }

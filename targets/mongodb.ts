@@ -11,6 +11,7 @@ import {
   type Value,
 } from '../src/cluster/target-api.ts';
 import { awaitReplication } from './shared/await-replication.ts';
+import { FIXED_LOCALE } from './shared/fixed-locale.ts';
 import { withConnection } from './shared/message-client.ts';
 import { type Document, MongoClient, type ServerTimes } from './mongodb/mongodb-client.ts';
 import { findKey, type MongoKeys } from './mongodb/mongodb-operations.ts';
@@ -39,6 +40,8 @@ const PARAMETERS = [
   // By default, a secondary waits over 10 s for a partitioned sync source, and the new primary cannot commit until then.
   'oplogNetworkTimeoutBufferSeconds=1',
   'oplogFetcherSteadyStateMaxFetcherRestarts=0',
+  // By default, the server waits 15 s after SIGTERM, which is longer than a graceful stop may take.
+  'shutdownTimeoutMillisForSignaledShutdown=1000',
 ];
 
 const KNOBS: Knobs = {
@@ -151,7 +154,12 @@ function program({ name, dataDir, places = [] }: NodeInfo): Program {
   };
   const args = Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`);
   const parameters = PARAMETERS.map((parameter) => `--setParameter=${parameter}`);
-  return { command: 'mongod', args: ['--nounixsocket', ...args, ...parameters], notAsRoot: true };
+  return {
+    command: 'mongod',
+    args: ['--nounixsocket', ...args, ...parameters],
+    notAsRoot: true,
+    env: FIXED_LOCALE,
+  };
 }
 
 /** Resolves if the node is a member of a replica set whose primary accepts writes. */

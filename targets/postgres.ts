@@ -10,6 +10,7 @@ import {
   type Target,
 } from '../src/cluster/target-api.ts';
 import { awaitReplication } from './shared/await-replication.ts';
+import { FIXED_LOCALE } from './shared/fixed-locale.ts';
 import { CRASHES, underFaults } from './shared/fault-caveats.ts';
 import { withConnection } from './shared/message-client.ts';
 import { overrideLogin, PostgresClient, POSTGRES_UPSERT } from './postgres/client.ts';
@@ -224,7 +225,7 @@ function program({ name, places = [], password = '' }: NodeInfo, synchronous: bo
   // MD5 suffices for a random password. SCRAM would slow each reconnection, and halved the operations of an exact run.
   const initdbScript =
     '(umask 077 && echo "$PGPASSWORD" > password) && ' +
-    'initdb -D data -A md5 -U postgres --pwfile=password --no-sync --wal-segsize=1 && ' +
+    'initdb -D data -E UTF8 -A md5 -U postgres --pwfile=password --no-sync --wal-segsize=1 && ' +
     "rm password && echo 'host all,replication all all md5' >> data/pg_hba.conf";
   const baseBackup = `pg_basebackup -D data -R -c fast --no-sync -d '${conninfo}'`;
   const baseBackupScript = `until ${baseBackup}; do rm -rf data; sleep 0.2; done`;
@@ -261,7 +262,7 @@ function program({ name, places = [], password = '' }: NodeInfo, synchronous: bo
     // operator or a service script such as Debian's `pg_ctlcluster` to remove the file.
     beforeEach: [['sh', '-c', '[ -s data/postmaster.pid ] || rm -f data/postmaster.pid']],
     notAsRoot: true,
-    env: { PGPASSWORD: password },
+    env: { ...FIXED_LOCALE, PGPASSWORD: password },
   };
 }
 

@@ -16,6 +16,7 @@ import {
   Unavailable,
 } from '../src/cluster/target-api.ts';
 import type { Address } from './shared/message-client.ts';
+import { FIXED_LOCALE } from './shared/fixed-locale.ts';
 import { keyPrefix } from './shared/key-prefix.ts';
 import { isLockOperation, RedisLocks } from './redis/locks.ts';
 import { FAILOVER_CAVEAT, MODES, NO_FAILOVER, OPERATIONS } from './redis/modes.ts';
@@ -58,6 +59,10 @@ function listKnobs(version = ''): Knobs {
   return Number.parseInt(version) < 6 ? older : KNOBS;
 }
 
+/** hermes observes only the server's exit, so a sentinel that exits stops the server, which is its shell's parent. */
+const RUN_SENTINEL =
+  '"$1" sentinel.conf --sentinel; echo "Sentinel error: exited with status $?"; kill $PPID';
+
 export default withSentinel('redis');
 
 /** Returns the target for Redis or a compatible system, whose program `NAME-server` also runs as the sentinel. */
@@ -96,8 +101,9 @@ export function withSentinel(name: string, mode = 'primary'): Target {
           `grep -Ev '^(${KNOB_SETTINGS}) ' server.conf >new.conf && mv new.conf server.conf`,
         ],
       ],
-      beside: [[server, 'sentinel.conf', '--sentinel']],
+      beside: [['sh', '-c', RUN_SENTINEL, 'sh', server]],
       notAsRoot: true,
+      env: FIXED_LOCALE,
     }),
     async ready(node, signal) {
       // ROLE succeeds while the server is loading its data set, whereas PING fails with LOADING.

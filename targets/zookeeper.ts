@@ -167,6 +167,9 @@ function program({ name, dataDir, places = [] }: NodeInfo): Program {
     notAsRoot: true,
     env: {
       BASH_ENV: `${dataDir}/args.sh`,
+      // hermes recognizes disk errors by their English messages. Under plain `C`, the JVM could open only ASCII paths.
+      LC_ALL: 'C.UTF-8',
+      LANGUAGE: '',
       JMXDISABLE: 'true',
       ZOO_LOG_DIR: dataDir,
       JVMFLAGS: [

@@ -155,6 +155,20 @@ export async function findLeader(
   return infos.toSorted((a, b) => b.state.last_seq - a.state.last_seq)[0]?.cluster?.leader;
 }
 
+/** Returns the servers that store a stream. */
+export async function listReplicas(
+  connection: NatsConnection,
+  { name }: Stream,
+): Promise<string[]> {
+  const { cluster } = await requestJson<StreamInfo>(
+    connection,
+    `$JS.API.STREAM.INFO.${name}`,
+    undefined,
+  );
+  if (!cluster?.leader) throw new Error('the stream has no leader');
+  return [cluster.leader, ...(cluster.replicas ?? []).map((replica) => replica.name)];
+}
+
 /**
  * Rejects unless every stream and the consumer have a leader, and the replicas of those in use are up to date. The
  * leader of an unused group may report a lag indefinitely, because only a write updates it.
