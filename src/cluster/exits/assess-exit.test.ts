@@ -61,6 +61,42 @@ test('the effect of each exit in each circumstance', () => {
   `);
 });
 
+test.each([
+  ['weak', 2, 'fatal error: sync: unlock of unlocked mutex', '', 'goroutine 7 [running]:'],
+  [
+    'weak',
+    101,
+    "thread 'main' panicked at a.rs:1:1:",
+    'called `Option::unwrap()` on a `None` value',
+  ],
+  [
+    'weak',
+    1,
+    'Traceback (most recent call last):',
+    '  File "a.py", line 1',
+    'RuntimeError: release unlocked lock',
+  ],
+  ['note', 2, 'panic: write wal: no space left on device', '', 'goroutine 7 [running]:'],
+  ['note', 2, 'wal: crc mismatch', 'panic: cannot continue', '', 'goroutine 7 [running]:'],
+  [
+    'note',
+    134,
+    'InnoDB: fdatasync() returned 5',
+    'mysqld got signal 6 ;',
+    ...Array<string>(60).fill('a report'),
+  ],
+  [
+    'weak',
+    134,
+    'Input/output error',
+    ...Array<string>(60).fill('serving'),
+    'mysqld got signal 6 ;',
+  ],
+] as const)('a storage fault makes this exit a %s: %i, %s', (effect, code, ...output) => {
+  const sample = { ...exit(code, ...output.slice(-20)), output };
+  expect([assess(sample, 'disk'), assess(sample, 'damage')]).toEqual([effect, effect]);
+});
+
 test('an exit without a circumstance is a crash', () => {
   expect(new Set(Object.values(EXITS).map((sample) => assess(sample)))).toEqual(new Set(['crash']));
 });

@@ -4,6 +4,7 @@ import {
   classifyAtWorst,
   classifyExit,
   type ExitStatus,
+  namesStorageError,
   SEVERITIES,
   type Severity,
 } from './classify-exit.ts';
@@ -55,12 +56,19 @@ export interface ExcusedExit extends Exit {
 
 export type ExitEvent = ExcusedExit | (Exit & { readonly type: 'exit' });
 
-/** A note becomes weak unless the circumstance would also excuse the worst that the exit may stand for. */
+/**
+ * A note becomes weak unless the circumstance would also excuse the worst that the exit may stand for. The code that handles
+ * a storage error may itself be faulty, so such an error excuses only an exception or a fatal exit that names it.
+ */
 export function getEffect(circumstance: Circumstance, exit: ExitStatus): Effect {
   const lookUp = (severity: Severity): Effect =>
     EXIT_TABLE[circumstance][SEVERITIES.indexOf(severity)] as Effect;
   const effect = lookUp(classifyExit(exit));
-  return effect === 'note' && lookUp(classifyAtWorst(exit)) !== 'note' ? 'weak' : effect;
+  if (effect !== 'note') return effect;
+  const worst = classifyAtWorst(exit);
+  const needsCause =
+    ['damage', 'disk'].includes(circumstance) && ['exception', 'fatal'].includes(worst);
+  return lookUp(worst) !== 'note' || (needsCause && !namesStorageError(exit)) ? 'weak' : 'note';
 }
 
 /** Adds circumstances to an exit, and returns the event that reports it. */

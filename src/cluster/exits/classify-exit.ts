@@ -1,6 +1,9 @@
 /** Classifies how a process has ended, from its status and its log alone. */
 import { truncate } from '../../base/truncate.ts';
 import {
+  CAUSE_LINES,
+  CORRUPTION,
+  DISK_ERROR,
   hasTrace,
   isBugPanic,
   listPanics,
@@ -81,6 +84,15 @@ export function classifyAtWorst(exit: ExitStatus): Severity {
 /** Returns whether a signal has ended the process that it cannot have sent on purpose. */
 export function isInvoluntary(exit: ExitStatus): boolean {
   return [...MEMORY_FAULTS, ...BUS_ERRORS].includes(exit.signal ?? exit.code) && !mayBeAbort(exit);
+}
+
+/** Returns whether the end of the log names an I/O error or corruption. A long report may follow the line that does. */
+export function namesStorageError(exit: ExitStatus): boolean {
+  const { log, output = log } = exit;
+  const reportLength = listPanics(output).at(-1)?.length ?? 0;
+  const end = output.slice(-Math.max(log.length, reportLength + CAUSE_LINES));
+  const lines = [findExitError(exit) ?? '', ...end];
+  return lines.some((line) => DISK_ERROR.test(line) || CORRUPTION.test(line));
 }
 
 /** Returns the last lines of the process that has exited. */

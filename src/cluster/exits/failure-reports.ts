@@ -39,7 +39,7 @@ export const DEFAULT_PANIC_PATTERNS: readonly RegExp[] = [
   // Redis and Valkey print this banner after a failed assertion or a fatal signal.
   /^=== \w+ BUG REPORT START/,
   // PostgreSQL survives the crash of a backend, so only its log shows one.
-  /^TRAP: |\bPANIC: {2}|\(PID \d+\) was terminated by signal (?:6|11)\b/,
+  /^TRAP: |\bPANIC: {2}|\(PID \d+\) was terminated by signal (?:[4678]|11)\b/,
 ];
 
 /**
@@ -53,7 +53,7 @@ export const FATAL_PATTERNS: readonly RegExp[] = [
   // These patterns match a segmentation fault as dash, Python, Bash and MySQL report it.
   /^(?:Fatal Python error: )?Segmentation fault(?: \(core dumped\))?$/,
   /^\S+: line \d+: +\d+ Segmentation fault /,
-  /\b(?:mysqld|mariadbd) got signal 11\b/,
+  /\b(?:mysqld|mariadbd) got signal \d/,
 ];
 
 /** No failure of the environment and no damaged file should cause an error of these classes. */
@@ -66,12 +66,20 @@ const BUG_PANICS: readonly RegExp[] = [
   /^panic: (?:interface conversion|assignment to entry in nil map|(?:send on|close of) \w+ channel)/,
   /has overflowed its stack|(?:^|')attempt to [\w ]+ (?:with overflow|by zero|of zero)/,
   /(?:^|')(?:index out of bounds: the len|range \w+ index \d+ out of range)|::_M_range_check: /,
-  /\bSIG(?:SEGV|ILL|FPE)\b|Segmentation fault|\bsignal:? 11\b/,
+  /\bSIG(?:SEGV|ILL|FPE)\b|Segmentation fault|\bsignal:? (?:4|8|11)\b/,
   HEAP_ERROR,
 ];
 /** `fetch` reports a network error as a `TypeError`, and `parseArgs` an unknown option. */
 const EXPECTED_TYPE_ERROR =
   /TypeError(?:: (?:fetch failed|terminated|failed to fetch|network ?error|network request)\b(?!\.| is not)| \[ERR_PARSE_ARGS_)/i;
+
+/** A server may log a disk error this many lines before it panics because of it. */
+export const CAUSE_LINES = 20;
+/** This pattern matches the names, messages and numbers of EIO and ENOSPC. */
+export const DISK_ERROR =
+  /ENOSPC|\bEIO\b|no space left|disk (?:is )?full|input\/output error|\bi\/?o error|\b(?:errno|error(?: number)?|sync\(\) returned)\W{1,3}(?:5|28)\b/i;
+export const CORRUPTION =
+  /corrupt|checksum|\bcrc|damaged|malformed|truncated|unexpected (?:EOF|end of)|EOFE(?:rror|xception)/i;
 
 /** Some programs report a failed assertion only by an ordinary exit. A logged exception and its frames do not count. */
 export const LOGGED_ASSERTION = /^(?!\s|.*AssertionError).*assert(?:ion)?\b/i;

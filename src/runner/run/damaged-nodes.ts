@@ -4,6 +4,7 @@
  */
 import type { NodeName } from '../../base/operation.ts';
 import { isCrash } from '../../checkers/signature.ts';
+import { getEffect } from '../../cluster/exits/assess-exit.ts';
 import { classifyExit } from '../../cluster/exits/classify-exit.ts';
 import { isBugPanic } from '../../cluster/exits/failure-reports.ts';
 import { getShapeSpec } from '../../nemesis/kinds.ts';
@@ -29,7 +30,9 @@ export function findPanicExcuses(
 ): PanicExcuses {
   const isDamaged = damagedNodes(faults).includes(node);
   const lastLines = excusedExits
-    .filter((exit) => exit.node === node && exit.effect === 'note' && exit.circumstances?.disk)
+    .filter((exit) => exit.node === node && exit.circumstances?.disk)
+    // An exit that is weak only because its log names no cause must not become invalid through its panic.
+    .filter((exit) => getEffect('listed', exit) === 'note' || exit.effect === 'note')
     .flatMap(({ log, output = log }) => output);
   return {
     hadDiskError: faults.some(

@@ -3,6 +3,8 @@ import { given } from '../../base/given.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { formatCrash } from '../../checkers/signature.ts';
 import {
+  CAUSE_LINES,
+  DISK_ERROR,
   EXCERPT_LINES,
   isAbortNotice,
   isBugPanic,
@@ -25,10 +27,7 @@ export interface Panic {
 
 /** Redis lists the arguments of the current command before a failed assertion. */
 const REPORT_LINES = 100;
-/** A server may log a disk error this many lines before it panics because of it. */
-const CAUSE_LINES = 20;
 const MAX_LINE_LENGTH = 400;
-const DISK_ERROR = /ENOSPC|\bEIO\b|no space left|input\/output error|i\/o error/i;
 
 /** What excuses a deliberate panic of a node. Nothing excuses a programming error or a memory fault. */
 export interface PanicExcuses {
