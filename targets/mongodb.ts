@@ -6,6 +6,7 @@ import {
   type NodeInfo,
   type NodePlace,
   type Program,
+  type StartOptions,
   type Target,
   Unavailable,
   type Value,
@@ -40,9 +41,9 @@ const PARAMETERS = [
   // By default, a secondary waits over 10 s for a partitioned sync source, and the new primary cannot commit until then.
   'oplogNetworkTimeoutBufferSeconds=1',
   'oplogFetcherSteadyStateMaxFetcherRestarts=0',
-  // By default, the server waits 15 s after SIGTERM, which is longer than a graceful stop may take.
-  'shutdownTimeoutMillisForSignaledShutdown=1000',
 ];
+/** Since version 5.0, the server waits 15 s after SIGTERM by default, which is longer than a graceful stop may take. */
+const SHORT_SHUTDOWN = 'shutdownTimeoutMillisForSignaledShutdown=1000';
 
 const KNOBS: Knobs = {
   checkpoints: [1, 5].map((seconds) => ({ args: [`--syncdelay=${seconds}`] })),
@@ -144,7 +145,10 @@ async function teardown(nodes: readonly NodeInfo[], signal: AbortSignal): Promis
   );
 }
 
-function program({ name, dataDir, places = [] }: NodeInfo): Program {
+function program(
+  { name, dataDir, places = [] }: NodeInfo,
+  { version = '' }: StartOptions,
+): Program {
   const { host, ports } = places.find((node) => node.name === name) as NodePlace;
   const flags = {
     replSet: REPLICA_SET,
@@ -153,7 +157,8 @@ function program({ name, dataDir, places = [] }: NodeInfo): Program {
     port: ports['client'],
   };
   const args = Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`);
-  const parameters = PARAMETERS.map((parameter) => `--setParameter=${parameter}`);
+  const settings = Number.parseInt(version) < 5 ? PARAMETERS : [...PARAMETERS, SHORT_SHUTDOWN];
+  const parameters = settings.map((parameter) => `--setParameter=${parameter}`);
   return {
     command: 'mongod',
     args: ['--nounixsocket', ...args, ...parameters],

@@ -123,6 +123,22 @@ function formatForms(workload: Workload, events: readonly Event[]): Record<strin
   };
 }
 
+test('the options of a run are found in a log of JSON entries', async () => {
+  const store = mkdtempSync(join(dir, 'json-'));
+  const messages = [
+    'Command line:\nlein run test -w append --logging-json',
+    'Running test:\n{:nodes ["n1"]\n :expected-consistency-model :read-committed}\n',
+  ];
+  const entries = messages.map((message) =>
+    JSON.stringify({ message, logger_name: 'jepsen.core' }),
+  );
+  writeFileSync(join(store, 'jepsen.log'), entries.join('\n'));
+  expect(await findJepsenRun(join(store, 'history.edn'))).toMatchObject({
+    workload: 'append',
+    consistencyModels: ['read-committed'],
+  });
+});
+
 async function check(path: string, flags: Partial<CheckFlags>): Promise<Verdict> {
   const options = toCheckJob({ algorithm: 'auto', ...flags });
   return (await checkJob({ ...options, path, jepsenRun: await findJepsenRun(path) })).verdict;

@@ -61,7 +61,7 @@ test('the effect of each exit in each circumstance', () => {
   `);
 });
 
-test.each([
+test.each<[string, number, ...string[]]>([
   ['weak', 2, 'fatal error: sync: unlock of unlocked mutex', '', 'goroutine 7 [running]:'],
   [
     'weak',
@@ -92,7 +92,7 @@ test.each([
     ...Array<string>(60).fill('serving'),
     'mysqld got signal 6 ;',
   ],
-] as const)('a storage fault makes this exit a %s: %i, %s', (effect, code, ...output) => {
+])('a storage fault makes this exit a %s: %i, %s', (effect, code, ...output) => {
   const sample = { ...exit(code, ...output.slice(-20)), output };
   expect([assess(sample, 'disk'), assess(sample, 'damage')]).toEqual([effect, effect]);
 });

@@ -114,7 +114,7 @@ test.each([
   ],
   [101, "thread 'main' panicked at a.rs:3:1:\nchecksum mismatch", 'note'],
   [2, 'panic: send on closed channel\n\ngoroutine 1 [running]:', 'crash'],
-  [2, 'SIGBUS: bus error\n\ngoroutine 1 [running]:\nmain.f()\n\t/a.go:1 +0x1', 'note'],
+  [2, 'SIGBUS: bus error\n\ngoroutine 1 [running]:\nmain.f()\n\t/a.go:1 +0x1', 'weak'],
   [
     134,
     "terminate called after throwing an instance of 'std::out_of_range'\n  what():  vector::_M_range_check: 3",

@@ -77,7 +77,7 @@ const EXPECTED_TYPE_ERROR =
 export const CAUSE_LINES = 20;
 /** This pattern matches the names, messages and numbers of EIO and ENOSPC. */
 export const DISK_ERROR =
-  /ENOSPC|\bEIO\b|no space left|disk (?:is )?full|input\/output error|\bi\/?o error|\b(?:errno|error(?: number)?|sync\(\) returned)\W{1,3}(?:5|28)\b/i;
+  /ENOSPC|\bEIO\b|no space left|disk (?:is )?full|input\/output error|\bi\/?o error|(?:\berrno|\berror(?: number)?|sync\(\) returned)\W{1,3}(?:5|28)\b/i;
 export const CORRUPTION =
   /corrupt|checksum|\bcrc|damaged|malformed|truncated|unexpected (?:EOF|end of)|EOFE(?:rror|xception)/i;
 
