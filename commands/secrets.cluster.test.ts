@@ -40,7 +40,7 @@ writeFileSync(
   console.log('password: MadeUp5Yaml');
   console.log('issued MadeUp6Session');
   createServer(({ method }, response) =>
-    response.end(method === 'GET' ? '0' : '{"token":"MadeUp6Session"}'),
+    response.end(method === 'GET' ? JSON.stringify({ count: 0, settings: [DB_PASSWORD, BILLING, QUEUE_URL] }) : '{"token":"MadeUp6Session"}'),
   ).listen(PORT, '127.0.0.1');`,
 );
 
@@ -71,8 +71,9 @@ function expectPrivate(store: string): void {
 }
 
 test('the logs and reports of a run have masks, and its paths are intact', async () => {
-  const { store, ended } = fuzz('whole', 'state >= ok.length');
+  const { store, ended } = fuzz('whole', 'state.count >= ok.length');
   expect(await ended).toMatchObject({ code: 1 });
+  expect(JSON.stringify(await ended)).toMatch(/^(?!.*MadeUp).*sk_live_\*/);
   for (const flags of [[], ['--markdown']])
     expect(await start(['report', store, ...flags], ENV).ended).toMatchObject({ code: 0 });
   expectPrivate(store);
@@ -82,7 +83,7 @@ test('the logs and reports of a run have masks, and its paths are intact', async
 });
 
 test('a run that is killed has stored no secret', async () => {
-  const { store, child, ended } = fuzz('killed', 'state <= ok.length');
+  const { store, child, ended } = fuzz('killed', 'state.count <= ok.length');
   const history = join(store, 'latest/history.jsonl');
   await expect
     .poll(() => existsSync(history) && readFileSync(history, 'utf8'), { timeout: 30_000 })
@@ -95,4 +96,53 @@ test('a run that is killed has stored no secret', async () => {
     .poll(() => readFileSync(join(store, 'latest/nodes/api.log'), 'utf8'), { timeout: 30_000 })
     .toContain('issued ***');
   expectPrivate(store);
+});
+
+/** Tests a store whose reads return a secret, with a checker that compares them with `expected`. */
+function fuzzReads(name: string, expected: string) {
+  const target = join(project, `${name}-target.mjs`);
+  const workload = join(project, `${name}.mjs`);
+  const checker = join(project, `${name}-checker.mjs`);
+  writeFileSync(
+    target,
+    `export default {
+      name: 'echo',
+      operations: ['read', 'write'],
+      ready: async () => {},
+      connect: async () => ({ invoke: async ({ f }) => (f === 'read' ? process.env.BILLING : undefined), close: async () => {} }),
+    };`,
+  );
+  writeFileSync(
+    checker,
+    `export default {
+      name: 'reads',
+      check: ({ events }) => {
+        const wrong = events.find(({ type, f, value }) => type === 'ok' && f === 'read' && value !== ${expected});
+        return wrong === undefined ? { valid: true } : { valid: false, anomalies: [{ type: 'wrong-read', why: 'read ' + wrong.value, operations: [wrong.index] }] };
+      },
+    };`,
+  );
+  writeFileSync(
+    workload,
+    `export default { name: 'reads', needs: ['read', 'write'], mix: { read: 1, write: 1 }, init: () => ({}), checks: ['${checker}'], next: (_, { random }) => ({ f: random.pick(['read', 'write']), key: 0, value: 1 }) };`,
+  );
+  const store = join(project, name);
+  const flags = ['--address', '127.0.0.1:1', '--ops', '100', '--store', store];
+  return {
+    store,
+    checker,
+    ...start(['fuzz', '--target', target, '--workload', workload, ...flags], ENV),
+  };
+}
+
+test.each([
+  ['equal', 'process.env.BILLING', 0],
+  ['different', "'other'", 1],
+])('a checker of a secret that is %s has the same verdict later', async (name, expected, code) => {
+  const { store, checker, ended } = fuzzReads(name, expected);
+  const run = await ended;
+  const later = await start(['check', join(store, 'latest'), '--checker', checker], ENV).ended;
+  expect([run.code, later.code], JSON.stringify([run, later])).toEqual([code, code]);
+  const files = globSync(`${store}/**/*.*`).map((file) => readFileSync(file, 'utf8'));
+  expect(JSON.stringify([run, later, files])).not.toContain('MadeUp');
 });

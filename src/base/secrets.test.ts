@@ -27,6 +27,8 @@ test.each([
     'postgres://db:5432/shop?user=a&password=xyz&ssl=1',
     'postgres://db:5432/shop?user=a&password=***&ssl=1',
   ],
+  ['http://h/?sig=q9W8e7R6t5Y4u3I2o1&token=abc123&dc=eu1', 'http://h/?sig=***&token=***&dc=eu1'],
+  ['nats://z9X8c7V6b5N4m3A2s1@h:1', 'nats://***@h:1'],
 ])('masks the address %s as %s', (address, shown) => {
   expect(redactAddresses(address)).toBe(shown);
 });
@@ -211,6 +213,10 @@ test.each([
   ['postgres://app@db ssh://git@host https://host/@me', undefined],
   ['  password: swordfish', '  password: ***'],
   ['api_key: k3yk3yk3y # staging', 'api_key: *** # staging'],
+  ['password = swordfish', 'password = ***'],
+  ['"password" :  "swordfish"', '"password" :  "***"'],
+  ['{Host:db Password:swordfish Port:1}', '{Host:db Password:*** Port:1}'],
+  ['sessionid:0x100000abc at auth:8080 in crate::password::verify', undefined],
   ['invalid password: authentication failed', undefined],
   ['closing session: 0x100000abc', undefined],
   ['cannot refresh the token: java.lang.NullPointerException', undefined],
@@ -218,12 +224,31 @@ test.each([
   expect(redactLog(line)).toBe(shown);
 });
 
-test('masks the opaque values of the environment only in logs and reports', () => {
+test('masks the opaque values of the environment everywhere', () => {
   rememberSecrets({ BILLING: 'sk_live_q1W2e3R4t5Y6u7I8o9', REGION: 'europe-west1-production' });
   const text = 'sk_live_q1W2e3R4t5Y6u7I8o9 in europe-west1-production';
-  for (const mask of [redactLog, redactReport])
+  for (const mask of [redact, redactLog, redactReport])
     expect(mask(text)).toBe('sk_live_*** in europe-west1-production');
-  expect(redact(text)).toBe(text);
+  expect(redactValue(text)).toMatch(/^sk_live_\*{3}\d+ in/);
+});
+
+test('colors hide no secret, and stay in the other lines', () => {
+  rememberSecrets({ SECRET: 'made-up-colored' });
+  rememberCredentials({ token: 'madeUpSession9' });
+  const source = random(TEST_SEED);
+  const lines = [
+    'using made-up-colored',
+    'got madeUpSession9',
+    "{ password: 'made-up-8' }",
+    'pwd=made-up-8',
+  ];
+  for (let i = 0; i < cases(200); i++) {
+    const line = source.pick(lines);
+    const color = `${source.pick(['\u001B', String.raw`\u001b`, String.raw`\x1B`])}[1;32m`;
+    const colored = line.replaceAll(/(?:)/g, () => (source.chance(1, 4) ? color : ''));
+    expect(redactLog(`${color}ready\n${colored}`)).toBe(`${color}ready\n${redactLog(line)}`);
+    expect(redactLog(line)).toContain('***');
+  }
 });
 
 test('keeps the opaque values that are part of a path, a version or a command', () => {

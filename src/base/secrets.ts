@@ -2,10 +2,12 @@
  * Keeps secrets out of everything that hermes prints or stores. A secret is first recognized by its position, in a URL or
  * under a name such as `DB_PASSWORD`. From then on, it is also recognized by its value in free text, such as a log line.
  */
-import { listOpaqueValues } from './opaque-values.ts';
+import { hideOpaqueValues, listOpaqueValues } from './opaque-values.ts';
 
 /** The placeholder that replaces a secret. */
 export const MASK = '***';
+/** Matches the placeholders of `redactValue`. */
+export const NUMBERED_MASK = /\*{3}\d/;
 
 /** The minimum length of a secret that is masked in free text. Shorter strings occur too often by coincidence. */
 const MIN_LENGTH = 4;
@@ -48,7 +50,7 @@ const ACL_PASSWORD = /(?<=^>).+/s;
 const URL_PASSWORD = /(:\/\/[^\s:/]*:)(?!\d+[,/"'])([^\s"]+?)(?=@[^\s@]*?(?:[\s,/]|$))/g;
 /** A URL may have a token in the place of the user, except under the schemes that always name an account there. */
 const URL_USER =
-  /(?<=(?<!sql|postgres|mariadb|mongodb|amqps?|ssh):\/\/)[\w.~%+=-]+(?=(:\*{3})?:?@)/g;
+  /(?<=(?<!sql|postgres|mariadb|mongodb|amqps?|ssh):\/\/)[\w.~%+=-]+(?=(:\*{3}\d*)?:?@)/g;
 const ADDRESS_PASSWORD = /^(\s*(?:[\w+.-]+:\/\/)?[^:/]*:)(?!\/\/)(.+)(?=@)/s;
 /** A comma separates two addresses only after a port or before a scheme, because a password may contain one. */
 const ADDRESS_SEPARATOR = /(?<=:\d{1,5}(?:\/[^,@]*)?),|,(?=\s*[\w+.-]+:\/\/)/;
@@ -74,6 +76,9 @@ const IN_SCHEME_OR_IMAGE = /[\w-]{1,64}:(?:\/\/|v?\d|latest)/y;
 /** The start of `NAME=value`, of a string member in a printed object, or of `name: value` in YAML. */
 const ASSIGNED_NAME =
   /(?<![\w-])([\w-]+)(?:=(?!>)|\\?["']? ?(?::|=>?) ?(?=\\?["'])|(: )(?=[^\s[{<]))/g;
+/** Logs also have `name = value`, and the `Name:value` of Go's structs. In a setting, that form is usually an image or an address. */
+const LOGGED_NAME =
+  /(?<![\w-])([\w-]+)(?:=(?![> ])|\\?["']?[ \t]*(?::|=>?)[ \t]*(?=\\?["'])|(:[ \t]+|[ \t]*=[ \t]+)(?=[^\s[{<])|:(?<!\/[\w.-]{1,64}:)(?=[^\s[{<:/])(?!0x))/g;
 const ASSIGNED_VALUE =
   /(\\?["'])((?:\\.|[^\\\n]){0,8192}?)\1|((?:Basic |Bearer )?(?:[^\s;&,'"]|[;&,](?![\w ]+=|[\s'"]|$)){1,8192})/y;
 const MENTIONS_SECRET =
@@ -85,12 +90,16 @@ const DSN_PASSWORD = /((?<![\w.-])[\w.-]+:)(?!\/\/)([^\s"]{1,256})(?=@(?:tcp[46]
 const AUTHORIZATION =
   /(\b(?:Basic|[Bb]earer) |[Aa]uthorization: (?:[\w-]+ )?)(?![A-Z]?[a-z]+\.?(?![\w+/.~:=-]))[\w+/.~:=*-]{8,}/g;
 
+/** The sequences that set a terminal's colors, also as JSON and `console.log` escape them. */
+const COLOR = /(?:\p{Cc}|\\u001b|\\x1b)\[[\d;:]*[mK]/giu;
+const URL_PARAMETER = /([?&]([^=&]+)=)([^&]+)/g;
+
 /** The secrets of the configuration. They are few, so every text is searched for each of them. */
 const knownSecrets = new Set<string>();
 /** The credentials that clients have exchanged, by their longest word. A run may create thousands of sessions. */
 const credentials = new Map<string, Set<string>>();
 const followers = new Set<(form: string) => void>();
-/** The opaque values of the environment. Some are no secrets, so they are masked only in logs and reports. */
+/** The opaque values of the environment. Some are no secrets, so those that `rememberPublic` has seen are not masked. */
 const opaqueValues = new Set<string>();
 /** The opaque values and the users of URLs in the paths, images, versions and commands that hermes shows. */
 const publicValues = new Set<string>();
@@ -105,30 +114,39 @@ export function isSecretName(name: string): boolean {
   return SECRET_NAME.test(words) || CREDENTIAL_NAME.test(words);
 }
 
-/** Masks the known secrets, and the password of every URL, in free text. */
+/** Masks the known secrets, the opaque values of the environment and the credentials of every URL, in free text. */
 export function redact(text: string): string {
   return replaceSecrets(text, () => MASK);
 }
 
 /**
- * Like `redact` and `redactReport`, but also masks the values that a program prints under secret names or in an
+ * Like `redact`, but also masks the values that a program prints under secret names or in an
  * `Authorization` header. It may have read them from a source that hermes cannot see.
  */
 export function redactLog(text: string): string {
-  const masked = replaceAssignedSecrets(redact(text), () => MASK);
-  return redactReport(masked.replaceAll(AUTHORIZATION, `$1${MASK}`));
+  return ignoreColors(text, (plain) =>
+    replaceAssignedSecrets(redact(plain), () => MASK, LOGGED_NAME).replaceAll(
+      AUTHORIZATION,
+      `$1${MASK}`,
+    ),
+  );
 }
 
-/** Masks the opaque values of the environment and the tokens in URLs, except those that `rememberPublic` has seen. */
+/** Like `redact`, for markup and arguments, in which the other secrets are already masked and a short one may occur by coincidence. */
 export function redactReport(text: string): string {
-  const found = [...opaqueValues].filter((value) => text.includes(value) && !isPublic(value));
-  let masked = text;
-  for (const value of found.sort((a, b) => b.length - a.length))
-    masked = masked.replaceAll(value, MASK);
-  if (!masked.includes('://')) return masked;
-  return masked.replaceAll(URL_USER, (user, password: string | undefined) => {
-    const isName = password !== undefined && listOpaqueValues(user).length === 0;
-    return isName || publicValues.has(user) ? user : MASK;
+  return replaceUrlTokens(
+    replaceFound(text, findOpaqueValues(text), () => MASK),
+    () => MASK,
+  );
+}
+
+/** A color may interrupt a secret or follow its name. The lines without a secret keep their colors. */
+function ignoreColors(text: string, mask: (plain: string) => string): string {
+  if (text.search(COLOR) < 0) return mask(text);
+  return text.replaceAll(/.+/g, (line) => {
+    const plain = line.replaceAll(COLOR, '');
+    const masked = mask(plain);
+    return masked === plain ? line : masked;
   });
 }
 
@@ -137,14 +155,22 @@ export function redactCommand(text: string): string {
   return replaceSecrets(text, (secret) => (ORDINARY_VALUE.test(secret) ? secret : MASK));
 }
 
-/** Exempts what occurs in this text from `redactReport`. */
+/** Exempts the opaque values and the users of URLs in this text from masking. */
 export function rememberPublic(text: string): void {
   for (const value of [...listOpaqueValues(text), ...(text.match(URL_USER) ?? [])])
     publicValues.add(value);
 }
 
-function isPublic(value: string): boolean {
-  return [...publicValues].some((each) => each.includes(value));
+/** Exempts the paths in a flag that may also hold secrets, and the users of its URLs unless they are opaque. */
+export function rememberPublicParts(text: string): void {
+  const paths = text.split(/[\s="',]/).filter((word) => PATH.test(word));
+  rememberPublic([hideOpaqueValues(text, ''), ...paths].join(' '));
+}
+
+function findOpaqueValues(text: string): string[] {
+  const isPublic = (value: string): boolean =>
+    publicValues.values().some((each) => each.includes(value));
+  return [...opaqueValues].filter((value) => text.includes(value) && !isPublic(value));
 }
 
 /**
@@ -162,12 +188,35 @@ export function redactValue<T>(value: T): T {
   return Object.fromEntries(members) as T;
 }
 
-/** Masks the passwords in the value of `--address`, and remembers them for `redact`. */
+/** Returns whether `redactValue` would change a value. It is much faster if that has few strings. */
+export function hasSecret(value: unknown): boolean {
+  if (typeof value === 'string') return value.length >= MIN_LENGTH && redact(value) !== value;
+  if (Array.isArray(value)) return value.some(hasSecret);
+  if (typeof value !== 'object' || value === null) return false;
+  return Object.entries(value).some(
+    ([name, member]) =>
+      (name.length >= MIN_MASKED_NAME_LENGTH && hasSecret(name)) || hasSecret(member),
+  );
+}
+
+/** Masks the passwords and tokens in the value of `--address`, and remembers them for `redact`. */
 export function redactAddresses(addresses: string): string {
   const masked = splitAddresses(addresses).map((address) =>
-    address.replace(ADDRESS_PASSWORD, maskSecret).replaceAll(SECRET_SETTING, maskSecret),
+    address
+      .replace(ADDRESS_PASSWORD, maskSecret)
+      .replaceAll(SECRET_SETTING, maskSecret)
+      .replaceAll(URL_USER, (user) => (isOpaque(user) ? maskSecret(user, '', user) : user))
+      .replaceAll(URL_PARAMETER, (match, prefix: string, name: string, value: string) =>
+        isOpaque(value) || isCredentialFlag(`-${name}`, value)
+          ? maskSecret(match, prefix, value)
+          : match,
+      ),
   );
   return masked.join(',');
+}
+
+function isOpaque(value: string): boolean {
+  return !PATH.test(value) && listOpaqueValues(value).length > 0;
 }
 
 /** Splits the value of `--address` at the commas that cannot be part of a password. */
@@ -216,7 +265,7 @@ export function redactCommandLine(argv: readonly string[]): string[] {
       .replaceAll(FLAG_IN_SCRIPT, mask)
       .replace(/(?<=^(-[\w.-]+)=).+/s, mask)
       .replace(ACL_PASSWORD, MASK);
-    return redactReport(redactCommand(replaceAssignedSecrets(masked, () => MASK)));
+    return redactCommand(replaceAssignedSecrets(masked, () => MASK));
   });
 }
 
@@ -277,10 +326,14 @@ function isProse(name: string, value: string, next: string): boolean {
   return !PASSWORD_NAME.test(name) || next === ' ';
 }
 
-function replaceAssignedSecrets(text: string, replace: (secret: string) => string): string {
+function replaceAssignedSecrets(
+  text: string,
+  replace: (secret: string) => string,
+  pattern = ASSIGNED_NAME,
+): string {
   let replaced = '';
   let end = 0;
-  const names = MENTIONS_SECRET.test(text) ? text.matchAll(ASSIGNED_NAME) : [];
+  const names = MENTIONS_SECRET.test(text) ? text.matchAll(pattern) : [];
   for (const { 0: head, 1: name = '', 2: colon, index } of names) {
     if (index < end || !MENTIONS_SECRET.test(name)) continue;
     ASSIGNED_VALUE.lastIndex = index + head.length;
@@ -362,22 +415,35 @@ function splitCredential(name: string, value: string): string[] {
   return cookies.map((cookie) => cookie.replace(/^[^=]*=(?=[^=])/, ''));
 }
 
-function replaceSecrets(text: string, mask: (secret: string, next: string) => string): string {
-  const words = credentials.size === 0 ? [] : new Set(text.match(WORD));
-  const candidates = [...words].flatMap((word) => [...(credentials.get(word) ?? [])]);
-  const found = [...knownSecrets, ...candidates].filter((secret) => text.includes(secret));
-  if (found.length === 0 && !text.includes('://')) return text;
+type Mask = (secret: string, next: string) => string;
+
+function replaceSecrets(colored: string, mask: Mask): string {
+  return ignoreColors(colored, (text) => {
+    const words = credentials.size === 0 ? [] : new Set(text.match(WORD));
+    const candidates = [...words].flatMap((word) => [...(credentials.get(word) ?? [])]);
+    const found = [...knownSecrets, ...candidates].filter((secret) => text.includes(secret));
+    const masked = replaceFound(text, [...found, ...findOpaqueValues(text)], mask);
+    if (!masked.includes('://')) return masked;
+    const maskPassword = (match: string, prefix: string, password: string): string =>
+      /^\*{3}\d*$/.test(password) ? match : prefix + mask(password, '');
+    return replaceUrlTokens(masked.replaceAll(URL_PASSWORD, maskPassword), mask);
+  });
+}
+
+function replaceFound(text: string, found: readonly string[], mask: Mask): string {
+  if (found.length === 0) return text;
   // One secret may contain another, so the longest comes first. A single pass keeps a secret from matching within a mask.
-  const sources = found.sort((a, b) => b.length - a.length).map(RegExp.escape);
-  const masked =
-    found.length === 0
-      ? text
-      : text.replaceAll(new RegExp(sources.join('|'), 'g'), (secret, at: number) =>
-          isCoincidence(secret, text, at) ? secret : mask(secret, text.charAt(at + secret.length)),
-        );
-  return masked.replaceAll(URL_PASSWORD, (match, prefix: string, password: string) =>
-    /^\*{3}\d*$/.test(password) ? match : prefix + mask(password, ''),
+  const sources = found.toSorted((a, b) => b.length - a.length).map(RegExp.escape);
+  return text.replaceAll(new RegExp(sources.join('|'), 'g'), (secret, at: number) =>
+    isCoincidence(secret, text, at) ? secret : mask(secret, text.charAt(at + secret.length)),
   );
+}
+
+function replaceUrlTokens(text: string, mask: Mask): string {
+  return text.replaceAll(URL_USER, (user, password: string | undefined) => {
+    const isName = password !== undefined && !isOpaque(user);
+    return isName || publicValues.has(user) ? user : mask(user, '');
+  });
 }
 
 /** A mask in `/var/lib/postgresql` would damage the path, and would reveal that the password is `postgres`. */

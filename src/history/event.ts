@@ -88,6 +88,8 @@ export interface HistoryHeader {
   readonly nilRead?: 'any' | 'unset';
   /** The size in bytes of each element that the workload appends to a key. */
   readonly elementBytes?: number;
+  /** Set if the run's verdict depends on the real values of secrets, which the history masks. */
+  readonly dependsOnSecrets?: boolean;
   readonly [more: string]: unknown;
 }
 

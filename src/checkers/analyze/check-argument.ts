@@ -16,6 +16,7 @@ import {
 } from './check-document.ts';
 import { type CheckLimits, FileChecker, checkFile, timeLimitFor } from './check-in-worker.ts';
 import type { CheckJob, CheckResult } from './check-types.ts';
+import { restoreMaskedVerdict } from './masked-verdict.ts';
 import { addRunFindings } from './run-findings.ts';
 
 export interface CheckOptions extends Omit<CheckJob, 'path'> {
@@ -71,7 +72,9 @@ export async function checkLocated(
   const { verdict } = ofHistory;
   rejectInapplicableFlags(job, ofHistory, displayPath(path));
   const isHistoryNamed = argument !== undefined && basename(argument) === basename(path);
-  const result = await addRunFindings(ofHistory, location.run, isHistoryNamed);
+  const result = await (ofHistory.shown.header.dependsOnSecrets === true
+    ? restoreMaskedVerdict(ofHistory, location.run)
+    : addRunFindings(ofHistory, location.run, isHistoryNamed));
   const file = location.pipe ?? path;
   const words = (location.parts ?? [file === '/dev/stdin' ? '-' : file]).map(shellQuote);
   const command = `hermes check ${words.join(' ')}`;

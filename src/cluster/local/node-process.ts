@@ -349,7 +349,10 @@ export function lastLines(file: string | number, count = TAIL_LINES, offset = 0)
     const bytes = Buffer.alloc(Math.min(size - offset, SCANNED_BYTES));
     readSync(log, bytes, 0, bytes.length, size - bytes.length);
     const text = shortenTraces(toPlainText(bytes.toString('utf8')));
-    return text.slice(-TAIL_BYTES).trimEnd().split('\n').slice(-count);
+    // The rest of a secret would not be recognized.
+    const tail =
+      text.length > TAIL_BYTES ? text.slice(-TAIL_BYTES).replace(/^\S{1,512}/, '') : text;
+    return tail.trimEnd().split('\n').slice(-count);
   } catch {
     return [];
   } finally {

@@ -1,5 +1,5 @@
 /** Plans the replay of a failed run, which repeats only the part that it failed in. */
-import { redactValue } from '../../base/secrets.ts';
+import { NUMBERED_MASK, redactValue } from '../../base/secrets.ts';
 import { findTrace, namesFault } from '../../checkers/steps/step-events.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { Results } from '../../runner/run/results.ts';
@@ -7,10 +7,11 @@ import { DEFAULT_BUDGET_S } from './plan-comparison.ts';
 
 /** Returns undefined if a replay needs the whole plan. */
 export function planReplay(plan: Plan, results: Results): Plan | undefined {
-  return (
+  const part =
     planDifferences(plan, results) ??
-    (results.valid === false ? planViolation(plan, results) : undefined)
-  );
+    (results.valid === false ? planViolation(plan, results) : undefined);
+  // A call would send the mask in its input, whereas the whole plan draws the real input again.
+  return part && !NUMBERED_MASK.test(JSON.stringify(part)) ? part : undefined;
 }
 
 /** Repeats the calls whose results differed from those of the serial runs. */

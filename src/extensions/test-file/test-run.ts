@@ -81,7 +81,6 @@ export async function attachTest(options: TestRunOptions): Promise<TestRun> {
 }
 
 export class TestRun implements RunExtension {
-  readonly recordsUserData = true;
   readonly runsUserCode = true;
   readonly firstId: number | undefined;
   readonly disturbances: Disturbances;

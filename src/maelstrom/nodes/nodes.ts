@@ -1,5 +1,6 @@
 /** Manages the node processes of a test: starts them, sends `init`, and stops them along with their child processes. */
 import { join } from 'node:path';
+import { redact } from '../../base/secrets.ts';
 import { truncate } from '../../base/truncate.ts';
 import type { Transport } from '../network/network.ts';
 import { isClient, readMessage } from '../../cluster/wire/node-protocol/message.ts';
@@ -45,7 +46,7 @@ function formatLastOutput(stderr: readonly string[], stdout: readonly string[]):
   if (lines.length === 0) return [];
   return [
     `Its last output on ${stream} was:`,
-    ...lines.map((line) => `  ${truncate(line, LINE_MAX)}`),
+    ...lines.map((line) => `  ${truncate(redact(line), LINE_MAX)}`),
   ];
 }
 
@@ -124,7 +125,10 @@ export class Nodes {
     // Some nodes wait for such messages before they respond to `init`.
     if (typeof message !== 'string' && message.src === name) this.#options.network.release(name);
     if (typeof message === 'string')
-      this.#reportViolation(name, `${name} printed ${truncate(line, LINE_MAX)}: ${message}.`);
+      this.#reportViolation(
+        name,
+        `${name} printed ${truncate(redact(line), LINE_MAX)}: ${message}.`,
+      );
     else if (this.#options.network.has(message.dest)) this.#options.network.send(message);
     else if (!isClient(message.dest))
       this.#reportViolation(
@@ -170,7 +174,7 @@ export class InitFailed extends Error {
   constructor(node: string, why: string, { stdoutTail, stderrTail, unfinished }: NodeProcess) {
     const last = [...stdoutTail, ...stderrTail]
       .slice(-8)
-      .map((line) => `  ${truncate(line, LINE_MAX)}`);
+      .map((line) => `  ${truncate(redact(line), LINE_MAX)}`);
     const hint =
       unfinished === ''
         ? []

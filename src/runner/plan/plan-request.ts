@@ -3,7 +3,13 @@
  * command that repeats the run.
  */
 import type { GivenObjects } from '../../base/modules/user-module.ts';
-import { redact, redactAddresses, redactArguments } from '../../base/secrets.ts';
+import {
+  redact,
+  redactAddresses,
+  redactArguments,
+  redactReport,
+  rememberPublicParts,
+} from '../../base/secrets.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { formatOptions } from '../options/format-options.ts';
 import { describeObjects, listObjectFlags } from '../options/given-objects.ts';
@@ -42,11 +48,12 @@ export function isAlreadyRunning({ address, cluster, compose, kubernetes }: Plan
 /** Masks the secrets in a request, and registers them so that `redact` also masks them in free text. */
 export function withoutSecrets(request: PlanRequest): PlanRequest {
   const { address, args, dockerHost, setup } = request;
+  rememberPublicParts([address, args, setup].flat().join(' '));
   return {
     ...request,
     address: address && redactAddresses(address),
     dockerHost: dockerHost && redactAddresses(dockerHost),
-    args: args && redactArguments(args),
+    args: args && redactArguments(args).map(redactReport),
     setup: setup && redact(redactArguments(setup.split(' ')).join(' ')),
   };
 }

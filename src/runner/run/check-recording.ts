@@ -9,6 +9,8 @@ import { getCustomChecks } from '../../checkers/custom-checks.ts';
 import { unknownVerdict } from '../../checkers/undecided.ts';
 import type { Anomaly, Limits, Verdict } from '../../checkers/verdict.ts';
 import type { History } from '../../history/event.ts';
+import { formatRecording } from '../../history/recorder.ts';
+import { writeAtomically } from '../../history/write-atomically.ts';
 import type { Workload } from '../clients/workload.ts';
 import type { Recording, RunToRecord } from './record-run.ts';
 
@@ -22,16 +24,32 @@ interface RunToCheck extends Pick<RunToRecord, 'setup' | 'directory'> {
 /** The limits for an in-process check, which has no worker that could be terminated. */
 const IN_MEMORY: Limits = { steps: 5_000_000 };
 
+/**
+ * Prefers the verdict on the masked history, because evidence may truncate a secret beyond recognition. Masks preserve only
+ * equality, so a check that looks inside a value may need the real one. The stored history then says so.
+ */
+export async function checkRecording(recording: Recording, run: RunToCheck): Promise<Verdict> {
+  const { history, unmasked, attempts } = recording;
+  const verdict = await checkStored(recording, run);
+  // The assertions of a test have already seen the real values, and its serial runs are compared by equality.
+  const isObserved = history.observer !== undefined && !hasCustomChecks(history.header);
+  if (unmasked === undefined || isObserved) return verdict;
+  const real = checkInThisThread(unmasked, run.setup.context.workload, run.options.check);
+  if (real.valid === verdict.valid) return verdict;
+  const marked = { ...history, header: { ...history.header, dependsOnSecrets: true } };
+  await attempts.try('marking the history', () =>
+    writeAtomically(run.directory.history, formatRecording(marked)),
+  );
+  return redactVerdict(real);
+}
+
 /** Checks the history on disk, or the one in memory if the file is incomplete or the workload has its own checks. */
-export async function checkRecording(
-  { history, unmasked, complete, attempts }: Recording,
+async function checkStored(
+  { history, complete, attempts }: Recording,
   { setup, directory, options }: RunToCheck,
 ): Promise<Verdict> {
-  if (hasCustomChecks(history.header)) {
-    // Masks preserve equality, which suffices for the built-in checkers, but a custom one may look inside a value.
-    const verdict = checkInThisThread(unmasked ?? history, setup.context.workload, options.check);
-    return unmasked === undefined ? verdict : redactVerdict(verdict);
-  }
+  if (hasCustomChecks(history.header))
+    return checkInThisThread(history, setup.context.workload, options.check);
   const result = complete
     ? await attempts.try('reading the history back', () =>
         (options.shared?.checkFile ?? checkFile)(

@@ -8,6 +8,7 @@
  */
 import type { NodeName, Op, OpName, Outcome, Value } from '../../base/operation.ts';
 import { isRejection, isResponse } from '../../base/outcomes.ts';
+import { redact } from '../../base/secrets.ts';
 import { checkHistory } from '../../checkers/check.ts';
 import { FIRST_FRESH_KEY, type Sender, sleep, withSession } from '../clients/send.ts';
 import type { HistoryHeader } from '../../history/event.ts';
@@ -162,7 +163,7 @@ function formatValue(value: unknown): string {
   const type = typeof value === 'object' ? value?.constructor?.name : undefined;
   if (type !== undefined && type !== 'Array' && type !== 'Object') return `a ${type} object`;
   try {
-    return JSON.stringify(value).slice(0, MAX_VALUE_LENGTH);
+    return redact(JSON.stringify(value)).slice(0, MAX_VALUE_LENGTH);
   } catch {
     return 'a value that is not JSON';
   }

@@ -1,6 +1,7 @@
 /** Runs a plan on a started system, and writes its history and its node events. */
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { raceAbort } from '../../base/aborted.ts';
+import { redactCommand } from '../../base/secrets.ts';
 import { OnlineChecker } from '../../checkers/online/online-checker.ts';
 import { openWriter } from '../../history/batch-writer.ts';
 import type { History } from '../../history/event.ts';
@@ -70,7 +71,8 @@ export async function recordRun(
 ): Promise<Recording> {
   const { plan, directory, options, observer, setup } = run;
   const clock = new RunClock(system);
-  const hasUserData = extensions.some((each) => each.recordsUserData);
+  // A simulated system has seen nothing of the outside.
+  const hasUserData = plan.sim === undefined;
   const recorder = await openRecorder({
     path: directory.history,
     header: buildHeader(plan, setup.context.workload, setup.context.extensions),
@@ -103,7 +105,7 @@ export async function recordRun(
       observer.onRunning?.(look);
     },
     onUnconfirmed: () => observer.onUnconfirmed?.(),
-    onAnnouncement: (lines) => observer.onAnnouncement?.(lines),
+    onAnnouncement: (lines) => observer.onAnnouncement?.(lines.map(redactCommand)),
     onViolation: (seen) => observer.onViolation?.(seen),
   });
   const delay = monitorEventLoopDelay({ resolution: 5 });
@@ -112,15 +114,18 @@ export async function recordRun(
   if (plan.initialCheck !== undefined) observer.onPhase?.('initial check of the client');
   const attempts = new BestEffort();
   const removeAbortListener = onAbort(options, runner);
+  const mask = (): History => (hasUserData ? redactHistory(recorder.history) : recorder.history);
+  let history: History | undefined;
   try {
     const runRecord = await raceAbort(runner.run(), options.abort);
     const beganUs = Number(process.hrtime.bigint() / 1000n) - Math.round(clock.nowNs() / 1000);
     const complete = await attempts.succeeds('writing the history', () => recorder.close());
     await attempts.try('writing the node events', () => events.close());
+    history = mask();
     return {
       runRecord,
-      history: hasUserData ? redactHistory(recorder.history) : recorder.history,
-      ...(hasUserData && { unmasked: recorder.history }),
+      history,
+      ...(history !== recorder.history && { unmasked: recorder.history }),
       traceHash: system.traceHash,
       loopDelay: summarizeDelay(delay),
       beganUs,
@@ -132,9 +137,10 @@ export async function recordRun(
     delay.disable();
     await Promise.allSettled([recorder.close(), events.close()]);
     // A value may have been recognized as a secret only after earlier events with it were written.
-    if (hasUserData)
+    const masked = history ?? mask();
+    if (masked !== recorder.history)
       await attempts.try('masking secrets in the history', () =>
-        writeAtomically(directory.history, formatRecording(redactHistory(recorder.history))),
+        writeAtomically(directory.history, formatRecording(masked)),
       );
   }
 }

@@ -33,8 +33,6 @@ export interface RunExtension {
   readonly clientTimeoutMs?: number;
   /** Whether the workload calls the user's code, whose exceptions are then reported as mistakes. */
   readonly runsUserCode?: boolean;
-  /** Whether the history holds arbitrary data of the system, whose secrets must be masked. */
-  readonly recordsUserData?: boolean;
   /** The first id for the workload's operations, if the system may remember the ids of earlier runs. */
   readonly firstId?: number | undefined;
   /** Replaces the workload's operations and the system's clients. The extension then ends its operations itself. */

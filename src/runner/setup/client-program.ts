@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { given } from '../../base/given.ts';
 import { Definite, type Op, Unavailable, type Value } from '../../base/operation.ts';
-import { rememberSecrets } from '../../base/secrets.ts';
+import { redact, rememberSecrets } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
 import { getSecret, getSpec, withSpec } from '../../cluster/target/target-spec.ts';
 import { NodeProcess } from '../../cluster/wire/node-protocol/node-process.ts';
@@ -167,7 +167,7 @@ class ProgramClient implements Client {
   #read(line: string): void {
     const message = readMessage(line);
     if (typeof message === 'string') {
-      const text = `the client program printed ${line.slice(0, 80)}: ${message}`;
+      const text = `the client program printed ${redact(line).slice(0, 80)}: ${message}`;
       this.#onResponse({ type: 'error', code: 13, text });
     } else if (message.body.in_reply_to === this.#lastId) this.#onResponse(message.body);
   }

@@ -4,7 +4,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { join, resolve } from 'node:path';
-import { MASK, redactAddresses, rememberSecrets } from '../../base/secrets.ts';
+import { MASK, redactAddresses, rememberPublicParts, rememberSecrets } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { Build, Runtime, RuntimeOptions, Upgrade } from '../../cluster/runtime.ts';
 import type { DryRun } from '../../cluster/dry-run.ts';
@@ -62,8 +62,18 @@ export async function prepareSetup(
   factories: readonly ExtensionFactory[],
 ): Promise<TestSetup> {
   rememberSecrets(process.env);
+  // An error may name the user's files before the run has a plan.
+  rememberPublicParts(
+    Object.values(request)
+      .flat()
+      .filter((value) => typeof value === 'string')
+      .join(' '),
+  );
   rejectMaskedSecrets([
-    isUrl(request.address) && request.system === undefined ? '' : request.address,
+    // The client for a URL takes a masked password from the environment, but no other secret.
+    isUrl(request.address) && request.system === undefined
+      ? request.address.replaceAll(/(?<=:|password=)\*{3}/g, '')
+      : request.address,
     request.setup,
     ...(request.args ?? []),
   ]);

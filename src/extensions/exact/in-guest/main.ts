@@ -105,8 +105,7 @@ async function perform(first: TestSetup, cluster: System): Promise<void> {
     logWatcher,
     observer: { onPhase, onRunning },
     options: { ...options, stopOnViolation },
-    beforeEvent: (index, history) =>
-      index === header[1] && stop(cluster, plan.workload.isTest ? redactHistory(history) : history),
+    beforeEvent: (index, history) => index === header[1] && stop(cluster, redactHistory(history)),
   });
   clearInterval(timer);
   report();
