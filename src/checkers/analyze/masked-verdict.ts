@@ -22,15 +22,9 @@ export async function restoreMaskedVerdict(
       verdict: { checker, operations, keys, valid: 'unknown', reason: 'skipped-check', why },
     };
   }
-  const {
-    valid,
-    anomalies,
-    reason,
-    why,
-    properties,
-    weakReason,
-    evidence = [],
-  } = JSON.parse(text) as VerdictDocument;
+  const { valid, anomalies, reason, why, properties, weakReason, evidence } = JSON.parse(
+    text,
+  ) as VerdictDocument;
   const verdict = {
     checker,
     operations,

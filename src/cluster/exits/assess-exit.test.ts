@@ -45,8 +45,8 @@ test('the effect of each exit in each circumstance', () => {
     host       note       note       note       note       note       note       note       note       note       note       note       note       note
     declared   note       note       note       note       note       note       note       note       note       note       note       note       note
     listed     note       note       note       note       note       note       note       weak       crash      note       note       weak       crash
-    damage     note       note       note       note       note       note       note       weak       crash      note       note       weak       crash
-    disk       note       note       note       note       note       note       note       weak       crash      note       note       weak       crash
+    damage     note       note       note       note       weak       weak       weak       weak       crash      weak       weak       weak       crash
+    disk       note       note       note       note       weak       weak       weak       weak       crash      weak       weak       weak       crash
     delay      note       weak       weak       weak       weak       weak       weak       weak       crash      crash      crash      crash      crash
     dependency note       note       note       note       weak       weak       weak       weak       crash      crash      crash      crash      crash
     membership note       note       note       crash      crash      weak       weak       weak       crash      crash      crash      crash      crash
