@@ -3,7 +3,7 @@
  * own. The work is done in a thread of the agent, because it waits for the server.
  */
 import { once } from 'node:events';
-import { fdatasyncSync, futimesSync, openSync } from 'node:fs';
+import { fdatasyncSync, futimesSync, openSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { parentPort, Worker } from 'node:worker_threads';
@@ -37,6 +37,7 @@ export function runSyncWatcher(directory: string): void {
     mmap: { arguments: ['u64', 'u64', 'i32', 'i32', 'i32', 'i64'], return: 'i64' },
     syncfs: { arguments: ['i32'], return: 'i32' },
   }).functions;
+  reserveDirtyPages(directory);
   const sentinels = SENTINEL_NAMES.map((name): Sentinel => {
     const descriptor = openSync(join(directory, name), 'r+');
     const address = mmap(0n, BigInt(PAGE), PROT_READ_WRITE, MAP_SHARED, descriptor, 0n);
@@ -63,4 +64,15 @@ export function runSyncWatcher(directory: string): void {
   }, TURN_MS);
   sentinels[0].page[0] = 1;
   parentPort?.postMessage('ready');
+}
+
+/** Older kernels allow an idle mount no dirty page at all, and write it back every 5 s. The setting ends with the mount. */
+function reserveDirtyPages(directory: string): void {
+  const { dev } = statSync(directory);
+  const minor = (dev & 0xff) | ((dev >>> 12) & 0xfff00);
+  try {
+    writeFileSync(`/sys/class/bdi/0:${minor}/min_ratio`, '1', { flag: 'r+' });
+  } catch {
+    // Only root outside a container may do this. An early writeback causes no false alarm.
+  }
 }
