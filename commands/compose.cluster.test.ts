@@ -327,7 +327,10 @@ describe.skipIf(problem !== undefined)(
       await expect(run('grep', '-rF', 'of-the-proxy', state.root)).rejects.toMatchObject({
         code: 1,
       });
-      await succeed('cluster', 'down', '--name', 'box');
+      await evaluate('kv-1', "fs.writeFileSync('/data/mine', 'kept')");
+      const output = await succeed('cluster', 'down', '--name', 'box');
+      const [, saved = output] = /to delete it: rm -r (\S+)/.exec(output) ?? [];
+      expect(readFileSync(join(saved, 'kv-1/_data/mine'), 'utf8')).toBe('kept');
     });
 
     test('leaves no container after a failed build (nightly)', async () => {

@@ -40,8 +40,9 @@ describe.skipIf(problem !== undefined)(`commands on containers${skipNote}`, () =
         `container hermes-box-${node}`,
         `container hermes-box-${node}-sandbox`,
       ]),
+      'container hermes-box-tunnel',
       'network hermes-box',
-      ...['n1', 'n2', 'n3'].map((node) => `volume hermes-box-${node}`),
+      ...['n1', 'n2', 'n3'].map((node) => expect.stringContaining(`volume hermes-box-${node}-`)),
     ]);
     for (const words of [
       'partition n1 / n2 n3',

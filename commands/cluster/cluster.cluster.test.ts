@@ -243,7 +243,7 @@ describe('hermes cluster', () => {
       [['leave', 'n9'], /unknown node n9/],
       [['replace', 'n9'], /unknown node n9/],
       [['reset', 'n1'], /nothing to repair/],
-      [['reset'], /it serves 0 keys, and all of its data will be lost.*\n.*--yes/],
+      [['reset'], /it serves 0 keys, and all of its data will be moved aside.*\n.*--yes/],
     ];
     for (const [words, message] of wrong) {
       const { code, stderr, stdout } = await hermes(...words);

@@ -3,8 +3,19 @@ import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, expect, test } from 'vitest';
 import { stopAllClusters } from '../../src/cli/cluster/down.ts';
-import { expectSavedKey, run, send, startWithKey } from '../../src/cli/cluster/saved-data.case.ts';
-import { findClusterProcesses, usePrivateStateDirectory } from '../../src/cluster/lab.case.ts';
+import {
+  expectRedisKey,
+  expectResumed,
+  expectSavedKey,
+  getAsOtherUser,
+  interrupt,
+  run,
+  send,
+  startWithKey,
+} from '../../src/cli/cluster/saved-data.case.ts';
+import { netnsSkipReason, usePrivateStateDirectory } from '../../src/cluster/lab.case.ts';
+import { findTool } from '../../src/cluster/netns/tool.ts';
+import { tryListen } from '../../src/cluster/ports.ts';
 import { listClusters } from '../../src/cluster/supervisor/supervisor-client.ts';
 import { eventually } from '../../src/kv/server/replicas.case.ts';
 
@@ -32,13 +43,93 @@ test('a down that could not move the data aside can be repeated (nightly)', asyn
   await expectSavedKey(await run('down'), 2);
 });
 
-test.each(['SIGKILL', 'SIGTERM'])(
-  'the next command names the data after a %s of the supervisor (nightly)',
-  async (signal) => {
-    await startWithKey('--nodes 1');
-    process.kill((await listClusters())[0]!.pid, signal);
-    await eventually(async () => findClusterProcesses(state.root).length === 0);
-    await expectSavedKey(await run('status'), 1);
+test('up resumes after a reboot, with the settings of the first start', async () => {
+  const basePort = await startWithKey('--protocol raft --nodes 1');
+  await interrupt('reboot');
+  expect(await run('status')).toMatch(/^0 cluster default has stopped.*cluster up/);
+  expect(await run('kill n1')).toMatch(/^254 .*has stopped, and still has its data/);
+  expect(await run('up --protocol raft --nodes 3')).toMatch(/^254 .*--nodes differs/);
+  await expectResumed(basePort);
+  await interrupt('SIGTERM');
+  await expectSavedKey(await run('down'), 1);
+  expect(await run('status')).toMatch(/no cluster is running/);
+});
+
+test('a resumption that fails keeps the data, and one of two simultaneous ones wins (nightly)', async () => {
+  const basePort = await startWithKey('--nodes 1');
+  await interrupt('SIGKILL');
+  const intruder = (await tryListen(basePort + 1))!;
+  expect(await run('up').finally(() => intruder.close())).toMatch(/^254 .*is in use/s);
+  const outputs = await Promise.all([run('up'), run('up')]);
+  expect(outputs.toSorted()).toEqual([
+    expect.stringMatching(/^0 .*has resumed/s),
+    expect.stringMatching(/^254 .*already running/s),
+  ]);
+  expect(await send(basePort + 1, 'GET k')).toBe('v');
+});
+
+test('a cluster stays up for repairs if a node fails to resume (nightly)', async () => {
+  const basePort = await startWithKey('--nodes 3');
+  await interrupt('reboot');
+  writeFileSync(join(state.root, 'default/data/n3/incarnation'), 'damaged');
+  expect(await run('up')).toMatch(/^254 .*n3 has exited.*keeps running/s);
+  await eventually(async () => (await send(basePort + 1, 'GET k')) === 'v');
+});
+
+test.each(['hermes', 'raft'])(
+  'up resumes the current members of %s (nightly)',
+  { timeout: 180_000 },
+  async (protocol) => {
+    const basePort = await startWithKey(`--protocol ${protocol}`);
+    for (const change of ['replace n2', 'join', 'leave n5', 'join', 'leave n3'])
+      expect(await run(change)).toMatch(/^0 /);
+    const listMembers = async (): Promise<unknown[]> =>
+      (await listClusters())[0]!.nodes.map(({ name, port, state }) => [name, port, state]);
+    const before = await listMembers();
+    await interrupt('reboot');
+    await expectResumed(basePort);
+    expect(await listMembers()).toEqual(before);
+    expect(await run('join --node n5')).toMatch(/^0 /);
+    expect(await run('join')).toMatch(/^0 .*n7/s);
+  },
+);
+
+test('reset moves the data aside, and the new cluster is the one that resumes (nightly)', async () => {
+  const basePort = await startWithKey('--nodes 3');
+  const output = await run('reset --yes');
+  expect(await send(basePort + 1, 'GET k')).toBe('nil');
+  expect((await listClusters())[0]!.faults).toEqual([]);
+  await send(basePort + 1, 'SET k v');
+  await interrupt('reboot');
+  await expectSavedKey(output, 2);
+  await expectResumed(basePort);
+});
+
+test('the data of a crashed cluster without a record is moved aside (nightly)', async () => {
+  await startWithKey('--nodes 1');
+  rmSync(join(state.root, 'default/cluster.json'));
+  await interrupt('SIGKILL');
+  await expectSavedKey(await run('status'), 1);
+});
+
+test.skipIf(!findTool('redis-server'))(
+  'a third-party system resumes, and down saves its data',
+  async () => {
+    const basePort = await startWithKey('--target redis --nodes 1');
+    await interrupt('reboot');
+    expect(await run(`up --base-port ${basePort + 20}`)).toMatch(/^254 .*--base-port differs/);
+    await expectResumed(basePort);
+    expectRedisKey(await run('down'));
+  },
+);
+
+test
+  .skipIf(process.getuid?.() !== 0 || (await netnsSkipReason()) !== undefined)
+  .each(['process', 'netns'])(
+  'a cluster in the runtime %s rejects another user',
+  async (runtime) => {
+    const basePort = await startWithKey(`--runtime ${runtime} --nodes 1`);
+    expect(getAsOtherUser(basePort + 1)).toMatch(/^-DENIED only the user who started/);
   },
 );
 

@@ -4,7 +4,7 @@ import { Flags } from '../../src/cli/oclif.ts';
 export default class ClusterDownCommand extends HermesCommand {
   static override summary = 'stop a cluster and remove it';
   static override description =
-    'Stops the nodes, heals every fault and deletes the data and logs. If the built-in store may hold your keys, moves its data aside instead, and prints how to use or delete it.';
+    'Stops the nodes, heals every fault and deletes the data and logs. If the data may hold your keys, moves it aside instead, and prints how to use or delete it.';
   static override examples = [
     '<%= config.bin %> cluster down',
     '<%= config.bin %> cluster down --all',

@@ -4,7 +4,7 @@ import { Args, Flags } from '../../src/cli/oclif.ts';
 export default class ClusterResetCommand extends ChangeCommand {
   static override summary = 'repair a node that lost its disk, or restart the cluster empty';
   static override description =
-    'With a node, restores the right to vote on views, which the node lost with its disk. The node must have rejoined first. Without a node, stops all nodes and starts a new cluster with an EMPTY store. Use this when every member has lost its data (LOST), or a majority of the initial members have lost their disks. Asks for confirmation unless --yes is given.';
+    'With a node, restores the right to vote on views, which the node lost with its disk. The node must have rejoined first. Without a node, stops all nodes and starts a new cluster with an EMPTY store, after moving the old data aside. Use this when every member has lost its data (LOST), or a majority of the initial members have lost their disks. Asks for confirmation unless --yes is given.';
   static override examples = [
     '<%= config.bin %> cluster reset n2',
     '<%= config.bin %> cluster reset --yes',

@@ -1,11 +1,13 @@
+import { nodeName } from '../../src/base/node-name.ts';
 import { ChangeCommand } from '../../src/cli/cluster/change-command.ts';
+import type { UpRequest } from '../../src/cli/cluster/up-request.ts';
 import { YOUR_CLUSTER_FLAGS } from '../../src/cli/cluster/your-cluster-flags.ts';
-import { Flags } from '../../src/cli/oclif.ts';
+import { Flags, type Interfaces } from '../../src/cli/oclif.ts';
 
 export default class ClusterUpCommand extends ChangeCommand {
   static override summary = 'start a cluster and leave it running';
   static override description =
-    'Starts a cluster on this machine or, with --hosts, on remote ones, and keeps it running until "hermes cluster down". Nodes of the built-in store accept redis-cli and any other Redis client.';
+    'Starts a cluster on this machine or, with --hosts, on remote ones, and keeps it running until "hermes cluster down". If the cluster has stopped, as in a reboot, resumes it with its data. Nodes of the built-in store accept redis-cli and any other Redis client.';
   static override examples = [
     '<%= config.bin %> cluster up',
     '<%= config.bin %> cluster up --nodes 5 --name big',
@@ -90,8 +92,28 @@ export default class ClusterUpCommand extends ChangeCommand {
   };
 
   async run(): Promise<object> {
-    const { flags } = await this.parse(ClusterUpCommand);
-    const { chooseRuntime, startCluster } = await import('../../src/cli/cluster/up.ts');
+    const { flags, raw } = await this.parse(ClusterUpCommand);
+    const { startCluster } = await import('../../src/cli/cluster/up.ts');
+    const resume = await import('../../src/cli/cluster/resume.ts');
+    const stopped = await resume.findStoppedCluster(flags.name);
+    const given = Object.entries(flags).filter(
+      ([name]) =>
+        name in ClusterUpCommand.flags &&
+        raw.some((token) => 'flag' in token && token.flag === name),
+    );
+    if (stopped !== undefined) resume.checkResumable(stopped, Object.fromEntries(given));
+    const request = await (stopped === undefined
+      ? this.#resolveRequest(flags)
+      : resume.restoreRequest(stopped, flags['base-port'] ?? stopped.state.basePort));
+    return this.show(`cluster ${flags.name}`, ({ onPhase, signal }) =>
+      startCluster(request, onPhase, signal),
+    );
+  }
+
+  async #resolveRequest(
+    flags: Interfaces.InferredFlags<typeof ClusterUpCommand.flags>,
+  ): Promise<UpRequest> {
+    const { chooseRuntime, createRecord } = await import('../../src/cli/cluster/up.ts');
     const { resolveClusterTarget } = await import('../../src/cli/cluster/resolve-target.ts');
     const { parseHosts } = await import('../../src/cluster/hosts/host-names.ts');
     const { name, links, image } = flags;
@@ -111,7 +133,7 @@ export default class ClusterUpCommand extends ChangeCommand {
       allowOutbound: flags['allow-outbound'],
       dockerHost: placement.dockerHost,
     };
-    const chosen = await chooseRuntime(runtime, placement, compose);
+    const { members, ...chosen } = await chooseRuntime(runtime, placement, compose);
     const bugs = flags.bug?.split(',') ?? [];
     const target = await resolveClusterTarget({
       ...flags,
@@ -121,12 +143,26 @@ export default class ClusterUpCommand extends ChangeCommand {
       args: flags.arg,
       timeScale: flags['time-scale'],
     });
-    const nodes = flags.nodes ?? target.usualNodes ?? 3;
-    const basePort = flags['base-port'];
+    const count = flags.nodes ?? target.usualNodes ?? 3;
+    const nodes = members ?? Array.from({ length: count }, (_, id) => nodeName(id));
     const timeScale = Number(flags['time-scale']);
-    const request = { ...chosen, name, nodes, basePort, links, target, timeScale };
-    return this.show(`cluster ${name}`, ({ onPhase, signal }) =>
-      startCluster(request, onPhase, signal),
-    );
+    const settings = {
+      runtime: chosen.runtime.name,
+      placement: { ...placement, hosts: placement.hosts?.slice(0, count) },
+      links,
+      timeScale,
+      flags: { ...flags, nodes: count, runtime },
+    };
+    const record = compose ? undefined : createRecord(target, settings);
+    return {
+      ...chosen,
+      name,
+      nodes,
+      basePort: flags['base-port'],
+      links,
+      target,
+      timeScale,
+      record,
+    };
   }
 }

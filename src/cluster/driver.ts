@@ -47,7 +47,7 @@ export interface Driver {
   /** An object whose methods the run can call in the supervisor, if the cluster has one. */
   readonly companion?: object | undefined;
   /** Opens the proxy of a link, and returns the address at which `from` reaches it. It needs `links: 'proxy'`. */
-  link?(from: NodeName, to: NodeName): Promise<Address>;
+  link?(from: NodeName, to: NodeName, port?: number): Promise<Address>;
   readonly proxy?: Links | undefined;
   /** Returns whether a member writes to its data directory within a short timeout. It is omitted if that is on this machine. */
   awaitWrite?(node: NodeName): Promise<boolean>;
@@ -72,6 +72,8 @@ export interface Driver {
   erase?(node: NodeName): Promise<void>;
   /** Removes a stopped member with its data and links, even if its creation failed halfway. */
   remove?(node: NodeName): Promise<void>;
+  /** Makes `destroy` remove even the data of a cluster with a `record`. It is omitted if that is in the cluster's directory. */
+  discardData?(): void;
   /** Stops and removes everything, even during another call, and returns whatever could not be removed. */
   destroy(): Promise<readonly string[]>;
 }
@@ -84,7 +86,7 @@ export type CreateDriver<Options> = (
 
 export interface DriverConfig<Options = unknown> extends Pick<
   RuntimeOptions,
-  'links' | 'disks' | 'seed' | 'watchesWrites'
+  'links' | 'disks' | 'seed' | 'watchesWrites' | 'detached' | 'record'
 > {
   /** The cluster's directory. */
   readonly dir: string;
@@ -101,6 +103,8 @@ export interface MemberSpec {
   readonly node: NodeName;
   /** The client port, followed by those of `Target.ports`. Each has the same number inside and outside the cluster. */
   readonly ports: readonly number[];
+  /** The address that a resumed member should get again, because its data may contain it. */
+  readonly previous?: { readonly host: string; readonly peerPort: number } | undefined;
 }
 
 export interface Placement {

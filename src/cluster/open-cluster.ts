@@ -69,7 +69,8 @@ export async function openCluster(
 ): Promise<ClusterSystem> {
   const { name, nodes, basePort, links, disks, regions, seed, watchesWrites, timeScale } = options;
   const dir = clusterDir(name);
-  const password = choosePassword(target, settings);
+  const { detached, record } = options;
+  const password = record?.state?.password ?? choosePassword(target, settings);
   rememberSecrets({ ...process.env, CLUSTER_PASSWORD: password });
   const spec = getSpec(target);
   if (spec.kind === 'module') redactArguments(spec.args ?? []);
@@ -85,6 +86,8 @@ export async function openCluster(
     seed,
     watchesWrites,
     timeScale,
+    detached,
+    record,
     ports: settings.layout === undefined ? target.ports : undefined,
     // The path must be absolute, because the supervisor has a different working directory.
     logDir: resolve(options.logDir ?? FILES.logs(dir)),
@@ -271,6 +274,17 @@ async function open(
         teardown: async () => (mayHaveData ? healAndTearDown(client, target, infos) : []),
       }),
     });
+    if (config.record?.state !== undefined) {
+      if (!options.detached) return system;
+      await runStep(
+        timeouts.start,
+        'starting the nodes',
+        abortedPromise,
+        client.call('resume', {}),
+      );
+      await system.keep();
+      return system;
+    }
     const noun = layout === undefined ? 'replica' : 'service';
     const phase = `${plural(count, noun)} serving`;
     onPhase(phase);

@@ -4,6 +4,7 @@
  */
 import type { NodeName } from '../base/operation.ts';
 import type { Regions } from './regions/regions.ts';
+import type { ClusterRecord } from './state/cluster-record.ts';
 import type { Capabilities, System } from './system.ts';
 import type { Target } from './target.ts';
 import type { NodeInfo } from './target/node-info.ts';
@@ -52,8 +53,10 @@ export interface RuntimeOptions {
   readonly seed?: number | undefined;
   /** Called once the nodes have their addresses, and before their programs are chosen. */
   readonly beforeStart?: ((cluster: PreparedCluster) => Promise<void>) | undefined;
-  /** Whether the cluster outlives the process that starts it. */
-  readonly detached?: boolean;
+  /** Whether the cluster outlives the process that starts it. It then rejects other local users. */
+  readonly detached?: boolean | undefined;
+  /** Makes the data outlive the supervisor. With a `state`, the cluster resumes, and its nodes start only if it is `detached`. */
+  readonly record?: ClusterRecord | undefined;
   /** Whether the supervisor loads the target in advance. That can take seconds, which would delay the first kill. */
   readonly preloadsTarget?: boolean;
   /** Whether a fault will wait for a node's disk write, so that the driver should be ready to observe those. */

@@ -1,11 +1,15 @@
 /** Implements `hermes cluster down`. */
+import { rmSync } from 'node:fs';
 import { UserError } from '../../base/user-error.ts';
 import { resolveEngine } from '../../cluster/docker/engine.ts';
 import { LABEL } from '../../cluster/docker/labels.ts';
 import { findDeadClusters } from '../../cluster/docker/probe.ts';
 import { type EngineCluster, removeAll } from '../../cluster/docker/resources.ts';
 import { findTool } from '../../cluster/netns/tool.ts';
-import { stateRoot } from '../../cluster/state/state-directory.ts';
+import { listStoppedClusters } from '../../cluster/state/cluster-record.ts';
+import { hasOwnData, removeClusterDirectory } from '../../cluster/state/data-directory.ts';
+import { moveDataAside } from '../../cluster/state/saved-data.ts';
+import { FILES, stateRoot } from '../../cluster/state/state-directory.ts';
 import {
   findSupervisor,
   requireSupervisor,
@@ -14,6 +18,7 @@ import {
 } from '../../cluster/supervisor/supervisor-client.ts';
 import { withTimeout } from '../../base/timers.ts';
 import { type DataOutcome, keepData } from './keep-data.ts';
+import { findStoppedCluster, hasLocalData, restoreRequest, type StoppedCluster } from './resume.ts';
 
 export interface StopResult extends DataOutcome {
   readonly name: string;
@@ -28,6 +33,8 @@ const SHUTDOWN_TIMEOUT_MS = 60_000;
 export async function stopCluster(name: string): Promise<StopResult> {
   const supervisor = await findSupervisor(name);
   if (supervisor !== undefined) return shutDown(supervisor);
+  const stopped = await findStoppedCluster(name);
+  if (stopped !== undefined) return removeStopped(stopped);
   const [cleanupResult] = await sweepDeadClusters((dead) => dead.name === name);
   return cleanupResult ?? shutDown(await requireSupervisor(name));
 }
@@ -35,25 +42,44 @@ export async function stopCluster(name: string): Promise<StopResult> {
 /** Stops all of this user's clusters and cleans up after crashed ones. */
 export async function stopAllClusters(): Promise<StopResult[]> {
   const running = await listClusters();
-  const stopped = await Promise.all(
+  const stopped: StopResult[] = await Promise.all(
     running.map(async ({ name }) => {
       const supervisor = await findSupervisor(name);
       return supervisor === undefined ? { name, left: [] } : shutDown(supervisor);
     }),
   );
+  for (const name of listStoppedClusters()) stopped.push(await stopCluster(name));
   const root = `${stateRoot()}/`;
   return [...stopped, ...(await sweepDeadClusters(({ dir }) => dir.startsWith(root)))];
+}
+
+/** Data in volumes or on other hosts is reached through a new supervisor, which starts no node. */
+async function removeStopped(stopped: StoppedCluster): Promise<StopResult> {
+  const { name, dir } = stopped;
+  if (hasLocalData(stopped)) {
+    const data = hasOwnData(dir) && { saved: moveDataAside(dir) };
+    removeClusterDirectory(dir);
+    return { name, left: [], ...data };
+  }
+  const { runtime, target, ...options } = await restoreRequest(stopped, undefined);
+  const system = await runtime.open(target, options, () => {}, new AbortController().signal);
+  try {
+    return await shutDown(await requireSupervisor(name));
+  } finally {
+    await system.stop();
+  }
 }
 
 /** Resolves when the supervisor has released its resources and exited. */
 async function shutDown(supervisor: SupervisorClient): Promise<StopResult> {
   const { name } = supervisor;
-  const data = await keepData(supervisor, await supervisor.call('describe', {})).catch(
-    (error: unknown) => {
-      supervisor.close();
-      throw error;
-    },
-  );
+  const description = await supervisor.call('describe', {});
+  const data = await keepData(supervisor, description).catch((error: unknown) => {
+    supervisor.close();
+    throw error;
+  });
+  // The supervisor removes the data only once the record is gone.
+  rmSync(FILES.record(description.dir), { force: true });
   const stop = async (): Promise<StopResult> => {
     const { left } = await supervisor.call('down', {});
     await supervisor.closed;

@@ -1,8 +1,9 @@
-/** Protects the keys that users have written to the built-in store when their cluster stops. */
+/** Protects the keys that users have written when their cluster is removed or reset. */
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
+import { hasRecord } from '../../cluster/state/cluster-record.ts';
 import { getStartScript, moveDataAside } from '../../cluster/state/saved-data.ts';
 import { FILES } from '../../cluster/state/state-directory.ts';
 import { injectFault, manualFault } from '../../cluster/supervisor/faults.ts';
@@ -15,7 +16,6 @@ import { isReplica } from '../../cluster/target/target-spec.ts';
 import { keyCount } from '../../kv/server/client-info.ts';
 import { fetchStatus, sendCommand } from '../../kv/target/replica-admin.ts';
 import type { ReplicaTargetOptions } from '../../kv/target/replica.ts';
-import { nameFlag } from './status-text.ts';
 
 const READ_TIMEOUT_MS = 2_000;
 
@@ -26,10 +26,11 @@ export interface DataOutcome {
   readonly lost?: true;
 }
 
-/** Makes local data outlast a supervisor that is terminated or crashes, as it does in a reboot. */
+/** Writes the script for local data in advance, because a stopped cluster is removed without a supervisor. */
 export async function protectData(description: ClusterDescription): Promise<void> {
-  if ((await findMedium(description)) === 'disk' && existsSync(getDataRoot(description)))
-    writeStartScript(description);
+  const { target } = description;
+  const isOnDisk = isReplica(target) && (await restoreTarget(target))?.survives?.data === 'disk';
+  if (isOnDisk && existsSync(getDataRoot(description))) writeStartScript(description);
 }
 
 /** Stops the nodes and moves their data aside, unless the store is certainly empty. Runs delete their own keys. */
@@ -37,14 +38,17 @@ export async function keepData(
   supervisor: SupervisorClient,
   description: ClusterDescription,
 ): Promise<DataOutcome> {
-  const { name, dir, nodes, left } = description;
-  const medium = await findMedium(description);
-  if (medium === undefined) return {};
+  const { dir, nodes, left, kept, target } = description;
+  // The cluster of a run is disposable.
+  if (!kept && !hasRecord(dir)) return {};
+  // The keys of a third-party system cannot be listed in general.
+  if (!isReplica(target)) return saveData(supervisor, description);
   const members = nodes.filter((node) => !left.includes(node.name));
-  if ((await Promise.all(members.map(isEmpty))).every(Boolean)) {
+  if (members.length > 0 && (await Promise.all(members.map(isEmpty))).every(Boolean)) {
     rmSync(getStartScript(getDataRoot(description)), { force: true });
     return {};
   }
+  const medium = (await restoreTarget(target))?.survives?.data;
   const signal = AbortSignal.timeout(READ_TIMEOUT_MS);
   const statuses = await Promise.all(
     members.map((node) => fetchStatus(node, signal).catch(() => undefined)),
@@ -52,27 +56,32 @@ export async function keepData(
   // During a rolling upgrade, the replicas that have been restarted have the data on disk.
   const isOnDisk = statuses.some((status) => status !== undefined && !keepsOnlyMemory(status));
   if (medium === 'memory' || (statuses.some(keepsOnlyMemory) && !isOnDisk)) return { lost: true };
+  return saveData(supervisor, description);
+}
+
+async function saveData(
+  supervisor: SupervisorClient,
+  description: ClusterDescription,
+): Promise<DataOutcome> {
+  const { name, dir, nodes, target } = description;
+  const isBuiltIn = isReplica(target);
   try {
+    // `fetchData` shuts a third-party system down instead, because it may not have synced its writes.
     // Killed nodes remain members, so that a retry after a failure or Ctrl-C finds their data too.
     const kill = ({ name: node }: NodeInfo): Promise<unknown> =>
       injectFault(supervisor, manualFault({ kind: 'kill', nodes: [node] }));
-    await Promise.all(nodes.filter(({ state }) => state !== 'down').map(kill));
+    if (isBuiltIn) await Promise.all(nodes.filter(({ state }) => state !== 'down').map(kill));
     mkdirSync(getDataRoot(description), { recursive: true, mode: 0o700 });
-    if (nodes.some((node) => node.socket === undefined)) await supervisor.call('fetchData', {});
-    writeStartScript(description);
-    return { saved: moveDataAside(dir) as string };
+    await supervisor.call('fetchData', {});
+    if (isBuiltIn) writeStartScript(description);
+    return { saved: moveDataAside(dir) };
   } catch (error) {
-    const flag = nameFlag(name);
+    const discard = ` To delete the cluster and its data: rm -f ${shellQuote(FILES.record(dir))} && kill ${description.pid}`;
     throw new UserError(
       `the nodes of cluster ${name} have stopped, but their data could not be moved aside: ${(error as Error).message}.`,
-      `To retry: hermes cluster down${flag}. To delete the data first: hermes cluster reset${flag}`,
+      `To retry, repeat the command.${description.kept ? discard : ''}`,
     );
   }
-}
-
-/** Returns undefined for a third-party system, and for the cluster of a run. */
-async function findMedium({ kept, target }: ClusterDescription): Promise<string | undefined> {
-  return kept && isReplica(target) ? (await restoreTarget(target))?.survives?.data : undefined;
 }
 
 async function isEmpty(node: NodeInfo): Promise<boolean> {
@@ -86,7 +95,7 @@ async function isEmpty(node: NodeInfo): Promise<boolean> {
   }
 }
 
-function getDataRoot({ dir }: ClusterDescription): string {
+export function getDataRoot({ dir }: ClusterDescription): string {
   return dirname(FILES.data(dir, 'n1'));
 }
 
@@ -98,6 +107,7 @@ function writeStartScript(description: ClusterDescription): void {
   const command = [
     ...process.argv.slice(0, 2),
     'replica',
+    '--owner-only',
     `--protocol=${protocol}`,
     ...(mode === undefined ? [] : [`--mode=${mode}`]),
     ...(settings.length === 0 ? [] : [`--option=${settings.join(',')}`]),

@@ -5,6 +5,7 @@
  * the cluster restarts it without data, after all members have lost their memory or a majority of acceptors have lost
  * their disks.
  */
+import { mkdirSync } from 'node:fs';
 import { duration, plural } from '../../base/format.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -13,6 +14,8 @@ import type { Target } from '../../cluster/target.ts';
 import { restoreTarget } from '../../cluster/target/restore-target.ts';
 import { isReplica } from '../../cluster/target/target-spec.ts';
 import { untilReady } from '../../cluster/until-ready.ts';
+import { describeSavedData } from '../../cluster/state/saved-data.ts';
+import { getDataRoot, keepData, protectData } from './keep-data.ts';
 import type { ProgressObserver } from './members.ts';
 import { nameFlag } from './status-text.ts';
 import { quorumSize } from './view-text.ts';
@@ -54,13 +57,14 @@ function assessImpact(
   const serving = statuses.filter((status) => status?.state === 'serving');
   const keys = Math.max(0, ...serving.map((status) => status?.keys['all'] ?? 0));
   const votes = statuses.filter((status) => status?.vote === 'yes').length;
+  const fate = isOnDisk ? 'moved aside' : 'lost';
   if (serving.length > 0)
-    return { keys, risk: `it serves ${plural(keys, 'key')}, and all of its data will be lost` };
+    return { keys, risk: `it serves ${plural(keys, 'key')}, and all of its data will be ${fate}` };
   const isLost = statuses.some((status) => status?.state === 'lost');
   if (isOnDisk && !isLost)
     return {
       keys,
-      risk: 'it is not serving now, but its data is on disk, and all of it will be lost',
+      risk: 'it is not serving now, but its data is on disk, and all of it will be moved aside',
     };
   if (isLost)
     return {
@@ -83,6 +87,8 @@ function assessImpact(
 export interface ResetResult {
   readonly nodes: readonly NodeName[];
   readonly ms: number;
+  /** The directory to which the old data was moved. */
+  readonly saved?: string;
   readonly lines: readonly string[];
 }
 
@@ -98,11 +104,20 @@ export async function resetCluster(
     const startedAt = performance.now();
     const target = await loadResettableTarget(description.target);
     onPhase('restarting all nodes with empty data directories');
-    onState(
-      'the old data is deleted; if the cluster does not start serving, run: hermes cluster reset --yes',
-    );
-    await Promise.all(description.faults.map(({ id }) => supervisor.call('undo', { id })));
+    const retry = `if the cluster does not start serving, run: hermes cluster reset --yes${nameFlag(cluster)}`;
+    onState(retry);
+    const heal = async (): Promise<ClusterDescription> => {
+      const { faults } = await supervisor.call('describe', {});
+      await Promise.all(faults.map(({ id }) => supervisor.call('undo', { id })));
+      return supervisor.call('describe', {});
+    };
+    const { saved } = await keepData(supervisor, await heal());
+    if (saved !== undefined) mkdirSync(getDataRoot(description), { mode: 0o700 });
+    const outcome = saved === undefined ? [] : [`  ${describeSavedData(saved)}`];
+    onState(saved === undefined ? retry : `the old data is in ${saved}; ${retry}`);
     const infos = await supervisor.call('refound', {});
+    // `keepData` has killed the nodes with faults.
+    await protectData(await heal());
     onPhase('waiting for all nodes to serve');
     const deadline = AbortSignal.any([signal, AbortSignal.timeout(READY_TIMEOUT_MS)]);
     await Promise.all(infos.map((info) => untilReady(target, info, deadline))).catch(
@@ -110,17 +125,18 @@ export async function resetCluster(
         if (signal.aborted) throw signal.reason;
         throw new UserError(
           `cluster ${cluster} is not serving: ${error.message}.`,
-          `See the logs: hermes cluster logs${nameFlag(cluster)}`,
+          [`See the logs: hermes cluster logs${nameFlag(cluster)}`, ...outcome].join('\n'),
         );
       },
     );
     const ms = Math.round(performance.now() - startedAt);
     const nodes = infos.map(({ name }) => name);
     const lines = [
-      `✔ cluster ${cluster} is serving again with an EMPTY store; all previous data is deleted   ${duration(ms)}`,
+      `✔ cluster ${cluster} is serving again with an EMPTY store   ${duration(ms)}`,
       `  ${nodes.join(' ')} form a new cluster and are now its voters`,
+      ...outcome,
     ];
-    return { nodes, ms, lines };
+    return { nodes, ms, ...(saved !== undefined && { saved }), lines };
   });
 }
 

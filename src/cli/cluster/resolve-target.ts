@@ -89,6 +89,7 @@ function resolveBuiltInTarget({
     bugs: bugs.map((bug) => bug.name),
     options: planOptions(options.option?.split(',') ?? [], bugs, Object.keys(protocol.options)),
     timeScale: scale,
+    ownerOnly: true,
     verbose: verbose ? 1 : 0,
     ...(trace && { traceDir: FILES.logs(clusterDir(name)) }),
   });

@@ -1,8 +1,9 @@
 /** Implements `hermes cluster up`. */
+import { randomBytes } from 'node:crypto';
 import { plural } from '../../base/format.ts';
-import { nodeName } from '../../base/node-name.ts';
 import type { NodeName } from '../../base/operation.ts';
-import type { Runtime } from '../../cluster/runtime.ts';
+import type { ClusterRecord } from '../../cluster/state/cluster-record.ts';
+import { getSpec, isReplica } from '../../cluster/target/target-spec.ts';
 import type { Target } from '../../cluster/target.ts';
 import { composeRuntime, type ComposeSettings } from '../../cluster/compose/compose-runtime.ts';
 import { listNodes } from '../../nemesis/groups.ts';
@@ -12,32 +13,24 @@ import { withSupervisor } from '../../cluster/supervisor/with-supervisor.ts';
 import { findTool } from '../../cluster/netns/tool.ts';
 import { fetchClusterReport, type ClusterReport } from './cluster-status.ts';
 import { protectData } from './keep-data.ts';
+import { awaitResumed, type UpSettings } from './resume.ts';
 import { nameFlag } from './status-text.ts';
+import type { UpRequest } from './up-request.ts';
 
 /** Lines longer than this are wrapped. */
 const COLUMNS = 80;
 
 /** The runtime of a new cluster. */
-export interface ChosenRuntime {
-  readonly runtime: Runtime;
-  /** The reason why this runtime was chosen. */
-  readonly why: string;
+export interface ChosenRuntime extends Pick<UpRequest, 'runtime' | 'why'> {
   /** The members, if the user's deployment defines them. */
   readonly members?: readonly NodeName[];
-}
-
-export interface UpRequest extends ChosenRuntime {
-  readonly name: string;
-  readonly nodes: number;
-  readonly basePort: number | undefined;
-  readonly links: 'proxy' | 'direct';
-  readonly target: Target;
-  readonly timeScale?: number;
 }
 
 export interface UpResult extends ClusterReport {
   readonly why: string;
   readonly ms: number;
+  /** Whether a stopped cluster was started again on its data. */
+  readonly resumed: boolean;
 }
 
 /** A Compose project replaces the runtime and its placement. */
@@ -51,24 +44,33 @@ export async function chooseRuntime(
   return { runtime, why: 'as asked', members: listNodes(layout) };
 }
 
+/** Returns the record of a new cluster, unless the built-in store keeps its data only in memory. */
+export function createRecord(target: Target, settings: UpSettings): ClusterRecord | undefined {
+  if (isReplica(getSpec(target)) && target.survives?.data !== 'disk') return undefined;
+  return { dataId: randomBytes(8).toString('hex'), settings };
+}
+
 /**
- * Starts the cluster and calls `onPhase` as each step begins. On failure, throws a `UserError` that names the node and
+ * Starts or resumes the cluster and calls `onPhase` as each step begins. On failure, throws a `UserError` that names the node and
  * the step.
  */
 export async function startCluster(
-  request: UpRequest,
+  { runtime, why, target, ...options }: UpRequest,
   onPhase: (phase: string) => void,
   signal: AbortSignal,
 ): Promise<UpResult & { readonly lines: readonly string[] }> {
   const startedAt = performance.now();
-  const { runtime, why, members, name, basePort, links, target, timeScale } = request;
-  const nodes = members ?? Array.from({ length: request.nodes }, (_, id) => nodeName(id));
-  const options = { name, nodes, basePort, links, timeScale, detached: true };
-  const system = await runtime.open(target, options, onPhase, signal);
-  const ms = Math.round(performance.now() - startedAt);
-  return withSupervisor(name, async (_, description) => {
+  const resumed = options.record?.state !== undefined;
+  const system = await runtime.open(target, { ...options, detached: true }, onPhase, signal);
+  return withSupervisor(options.name, async (supervisor, description) => {
     await protectData(description);
-    const result = { ...(await fetchClusterReport(description)), why, ms };
+    if (resumed) {
+      onPhase('resuming with the existing data');
+      await awaitResumed(supervisor, description, target, signal);
+    }
+    const ms = Math.round(performance.now() - startedAt);
+    if (resumed) await supervisor.call('recordStartup', { ms });
+    const result = { ...(await fetchClusterReport(description)), why, ms, resumed };
     return { ...result, lines: [formatStartedCluster(result, description)] };
   }).finally(() => system.stop());
 }
@@ -82,13 +84,15 @@ function formatStartedCluster(
   const reason = why === 'as asked' ? '' : `, ${why}`;
   const lines = [
     `✔ cluster ${name}: ${plural(nodes.length, layout === undefined ? 'replica' : 'service')} ${location} (${runtime}${reason})   ${(ms / 1000).toFixed(1)} s`,
+    ...(result.resumed ? ['  it had stopped, and has resumed with its data and settings'] : []),
     ...formatAddresses(nodes),
   ];
   const flag = nameFlag(name);
   const first = nodes[0];
   const last = nodes.at(-1);
   if (first === undefined || last === undefined) return lines.join('\n');
-  if (system === 'hermes' && findTool('redis-cli') !== undefined) {
+  // The suggested write could replace a key of a resumed cluster.
+  if (system === 'hermes' && !result.resumed && findTool('redis-cli') !== undefined) {
     const cli = (node: typeof first): string => `redis-cli -p ${node.address.split(':').at(-1)}`;
     lines.push(`  try   ${cli(first)} set greeting hello && ${cli(last)} get greeting`);
   } else if (layout !== undefined) lines.push(`  try   hermes fuzz --cluster ${name}`);

@@ -1,4 +1,5 @@
 /** Implements `hermes cluster status`, with and without `--watch`. */
+import { adviseOnStopped, listStoppedClusters } from '../../cluster/state/cluster-record.ts';
 import { listClusters } from '../../cluster/supervisor/supervisor-client.ts';
 import { fetchClusterReport, type ClusterReport } from './cluster-status.ts';
 import { formatStatus } from './status-text.ts';
@@ -25,10 +26,12 @@ export async function watchReports(
   print: (text: string) => void,
 ): Promise<void> {
   let before = await fetchReports(name);
-  if (before.length === 0) {
+  const stopped = name === undefined ? listStoppedClusters() : [];
+  for (const each of stopped)
+    print(`cluster ${each} has stopped, and still has its data. ${adviseOnStopped(each)}`);
+  if (before.length + stopped.length === 0)
     print('no cluster is running; start one with: hermes cluster up');
-    return;
-  }
+  if (before.length === 0) return;
   const clear = repeat && process.stdout.isTTY && process.env['TERM'] !== 'dumb';
   do {
     await new Promise((resolve) =>

@@ -1,7 +1,9 @@
 /** The driver that creates, starts and removes the isolated copy of a Compose project (see `isolate.ts`). */
 import { once } from 'node:events';
+import { mkdirSync } from 'node:fs';
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import type { NodeName } from '../../base/operation.ts';
@@ -14,6 +16,7 @@ import type { Tunnel } from '../docker/tunnel.ts';
 import type { Command, Driver, DriverConfig, Emit, MemberSpec, Placement } from '../driver.ts';
 import { PEER_PORT } from '../ports.ts';
 import { observeChild } from '../observe-child.ts';
+import { removeTree } from '../state/data-directory.ts';
 import { FILES } from '../state/state-directory.ts';
 import { spawnGroup } from '../watchdog.ts';
 import { engineEnv, omitExcerpt, outputTail } from './compose-command.ts';
@@ -106,6 +109,19 @@ class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implem
       }
       await this.#replaceContainer(`erase ${node}`, node);
     });
+  }
+
+  /** Copies each writable mount to an entry that is named after its path, such as `_var_lib_mysql`. */
+  async fetchData(node: NodeName, directory: string): Promise<void> {
+    // `docker cp` would nest its copy in the one that a failed attempt has left.
+    removeTree(directory);
+    mkdirSync(directory, { mode: 0o700 });
+    for (const { Type, RW, Destination = '' } of (await this.#listMounts([node])).get(node) ?? []) {
+      if (!RW || Type === 'tmpfs') continue;
+      const source = `${this.#container(node)}:${Destination}`;
+      const copy = ['cp', source, join(directory, Destination.replaceAll('/', '_'))];
+      await this.engine.step(`copy the data of ${node}`, copy, { timeoutMs: 0 });
+    }
   }
 
   /** Connects to the port that `--address` names, or else to the service's first declared port. */

@@ -21,7 +21,9 @@ test('grants a sandbox NET_ADMIN and no other capability', () => {
 
 test('labels the volume of a sandbox', () => {
   expect(createFlags(SPEC).join(' ')).not.toMatch(/--publish|--mount/);
-  const line = createFlags({ ...SPEC, volume: 'hermes-a-n1' }).join(' ');
+  const line = createFlags({ ...SPEC, volume: { name: 'hermes-a-n1', labels: SPEC.labels } }).join(
+    ' ',
+  );
   expect(line).toContain('src=hermes-a-n1,dst=/data,"volume-label=hermes.cluster=a"');
 });
 

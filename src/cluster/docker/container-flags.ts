@@ -16,8 +16,8 @@ export interface ContainerSpec {
   readonly image: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly role: keyof typeof ROLES;
-  /** The name of the data volume, which outlives the container. */
-  readonly volume?: string;
+  /** The data volume, which outlives the container. */
+  readonly volume?: { readonly name: string; readonly labels: ContainerSpec['labels'] };
 }
 
 const LOG_FLAGS = ['--log-driver', 'local', '--log-opt', 'max-size=4m', '--log-opt', 'max-file=2'];
@@ -65,7 +65,7 @@ export function createFlags(spec: ContainerSpec): string[] {
     '/tmp',
     '--pids-limit',
     '256',
-    ...(volume === undefined ? [] : ['--mount', volumeMount(volume, labels)]),
+    ...(volume === undefined ? [] : ['--mount', volumeMount(volume.name, volume.labels)]),
     image,
   ];
 }

@@ -1,7 +1,7 @@
 /** Creates a cluster's network. It is internal, so the engine routes no traffic into or out of it. */
 import { randomBytes, randomInt } from 'node:crypto';
 import { UserError } from '../../base/user-error.ts';
-import type { Subnet } from '../netns/addresses.ts';
+import { Subnet } from '../netns/addresses.ts';
 import { type Engine, getStderr } from './engine.ts';
 import { toEngineError } from './engine-errors.ts';
 import { LABEL, labelFlags } from './labels.ts';
@@ -16,15 +16,25 @@ export interface Network {
 /** The number of attempts to create the network, since other clusters may take a subnet or name first. */
 const MAX_ATTEMPTS = 8;
 
-/** Finds a free name and subnet. It tries a random subnet first, and lists those in use only if that one overlaps. */
+export interface NetworkOptions {
+  /** An address in the preferred subnet. */
+  readonly near?: string | undefined;
+  /** Whether the bridge has no address, which keeps out all users of the engine's host. Clients then need the tunnel. */
+  readonly isPrivate?: boolean | undefined;
+}
+
+/** Finds a free name and subnet. It tries the preferred or a random subnet first, and lists those in use only if that one overlaps. */
 export async function createNetwork(
   engine: Engine,
   labels: Readonly<Record<string, string>>,
+  { near, isPrivate }: NetworkOptions = {},
 ): Promise<Network> {
   let name = `hermes-${labels[LABEL.cluster]}`;
   let [subnet] = freeSubnets([], randomInt(1 << 16));
+  if (near !== undefined) subnet = new Subnet(near.replace(/\.\d+$/, ''));
   for (let attempt = 0; attempt < MAX_ATTEMPTS && subnet !== undefined; attempt++) {
     const flags = ['--internal', '--subnet', subnet.cidr, '--gateway', subnet.gateway];
+    if (isPrivate) flags.push('--opt', 'com.docker.network.bridge.inhibit_ipv4=true');
     try {
       const id = await engine.call(['network', 'create', ...flags, ...labelFlags(labels), name]);
       return { id: id.trim(), name, subnet };

@@ -27,8 +27,10 @@ import { SOURCE } from './image/program-files.ts';
 import { INSIDE, insideCommand, insideEntry, LAUNCHER } from './inside-paths.ts';
 import type { Hub } from './inside/hub.ts';
 import type { Launch } from './inside/launch.ts';
-import { LABEL } from './labels.ts';
+import { reclaimVolumes } from './kept-volumes.ts';
+import { createLabels, LABEL } from './labels.ts';
 import { NodeContainer } from './node-container.ts';
+import { removeAll } from './resources.ts';
 
 export interface DockerOptions extends EngineOptions {
   /** The image of an external system. It is omitted for the built-in store. */
@@ -53,10 +55,19 @@ class DockerDriver extends EngineDriver<DockerOptions, NodeContainer> implements
   #network: Network | undefined;
   #route: ClientRoute | undefined;
   #hub: Rpc | undefined;
+  readonly #volumeLabels = createLabels(
+    this.config.dir,
+    this.config.record?.dataId ?? this.labels[LABEL.id],
+  );
+  #discardsData = false;
 
   async create(members: readonly MemberSpec[]): Promise<readonly Placement[]> {
     const isFirst = this.#network === undefined;
-    this.#network ??= await this.track(() => createNetwork(this.engine, this.labels));
+    const { dir, record, detached } = this.config;
+    if (isFirst && record?.state !== undefined)
+      await reclaimVolumes(this.engine, record.dataId, dir);
+    const options = { near: members[0]?.previous?.host, isPrivate: detached };
+    this.#network ??= await this.track(() => createNetwork(this.engine, this.labels, options));
     const { subnet } = this.#network;
     const nodes = members.map(({ node }) => node);
     await Promise.all([
@@ -73,12 +84,12 @@ class DockerDriver extends EngineDriver<DockerOptions, NodeContainer> implements
     }));
   }
 
-  async link(from: NodeName, to: NodeName): Promise<Address> {
+  async link(from: NodeName, to: NodeName, port = 0): Promise<Address> {
     const { subnet } = this.#network as Network;
     const route = { host: subnet.node(to), port: PEER_PORT, source: subnet.proxy(from) };
     return {
       host: subnet.proxy(to),
-      port: await this.proxy.listen(from, to, subnet.proxy(to), route),
+      port: await this.proxy.listen(from, to, subnet.proxy(to), route, port),
     };
   }
 
@@ -136,32 +147,48 @@ class DockerDriver extends EngineDriver<DockerOptions, NodeContainer> implements
     await this.engine
       .call(['rm', '--force', '--volumes', name, this.sandbox(node)])
       .catch(() => {});
-    await this.engine.call(['volume', 'rm', '--force', name]).catch(() => {});
+    await this.engine.call(['volume', 'rm', '--force', this.#volume(node)]).catch(() => {});
+  }
+
+  discardData(): void {
+    this.#discardsData = true;
   }
 
   override async destroy(): Promise<readonly string[]> {
     // A graceful exit lets a replica finish its trace. The removal kills whatever remains.
     await Promise.allSettled([...this.containers.values()].map((each) => each.signal('stop')));
-    return super.destroy();
+    const leftovers = await super.destroy();
+    const { record } = this.config;
+    if (record === undefined || !this.#discardsData) return leftovers;
+    return [...leftovers, ...(await removeAll(this.engine, `${LABEL.id}=${record.dataId}`))];
   }
 
   protected sandbox(node: NodeName): string {
     return this.#name(`${node}-sandbox`);
   }
 
-  /** Returns the name of a container. A member's volume has the same name as its container. */
+  /** The name includes the id, because a stopped cluster's volumes must not be mounted by another of the same name. */
+  #volume(node: NodeName): string {
+    return `hermes-${this.labels[LABEL.cluster]}-${node}-${this.#volumeLabels[LABEL.id]}`;
+  }
+
+  /** Returns the name of a container. */
   #name(suffix: string): string {
     return `${this.#network?.name}-${suffix}`;
   }
 
   async #createSandbox(node: NodeName): Promise<void> {
-    const volume = this.#name(node);
+    const volume = this.#volume(node);
     const address = (this.#network as Network).subnet.node(node);
-    await this.#createHelper(`${node}-sandbox`, { role: 'network', address, volume });
+    await this.#createHelper(`${node}-sandbox`, {
+      role: 'network',
+      address,
+      volume: { name: volume, labels: this.#volumeLabels },
+    });
     await this.track(() =>
       this.engine.step(`start the sandbox of ${node}`, ['start', this.sandbox(node)]),
     );
-    this.containers.set(node, new NodeContainer(this.context, node, volume));
+    this.containers.set(node, new NodeContainer(this.context, node, this.#name(node)));
     this.channel(node).prepare();
     if (this.config.watchesWrites) this.channel(node, NODE_USER).prepare();
     if (this.config.disks === undefined) return;

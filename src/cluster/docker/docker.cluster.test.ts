@@ -272,7 +272,7 @@ describe.skipIf(problem !== undefined)(`cleanup after SIGKILL${skipNote}`, () =>
     const found = dead.find((cluster) => cluster.name === name);
     expect(found?.objects).toContain(`container hermes-${name}-n1`);
     expect(found?.objects).toContain(`network hermes-${name}`);
-    expect(found?.objects).toContain(`volume hermes-${name}-n1`);
+    expect(found?.objects).toContain(`volume hermes-${name}-n1-${found?.id}`);
     expect(await stopCluster(name)).toEqual({ name, left: [] });
     expect(await listEngineResources(state.root)).toEqual([]);
   });

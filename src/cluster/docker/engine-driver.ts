@@ -55,7 +55,8 @@ export abstract class EngineDriver<Options extends EngineOptions, C extends Cont
     this.config = config;
     this.engine = new Engine(config.options.engine);
     this.context = { engine: this.engine, logDir: config.logDir, emit };
-    this.labels = createLabels(config.dir);
+    const { dir, record } = config;
+    this.labels = { ...createLabels(dir), ...(record && { [LABEL.data]: record.dataId }) };
     const id = this.labels[LABEL.id] as string;
     this.#watchdog = startEngineWatchdog(this.engine, id);
     const events = watchContainers(this.engine, id, (event) => {

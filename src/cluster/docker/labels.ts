@@ -9,8 +9,10 @@ import { basename } from 'node:path';
 export const LABEL = {
   /** The label that holds the cluster's name. It is set on containers, networks and volumes. */
   cluster: 'hermes.cluster',
-  /** A random id that is unique to each start of a cluster. */
+  /** A random id that is unique to each start of a cluster. Volumes that outlive a start have the id of their data. */
   id: 'hermes.id',
+  /** The id of the data that a container or network has used, by which a later start finds it. */
+  data: 'hermes.data',
   /** The label that holds the node's name, or the role of a helper container, such as `hub`. */
   node: 'hermes.node',
   /** The label that marks a disk container. It holds the disk's mode. */
@@ -23,10 +25,13 @@ export const LABEL = {
 } as const;
 
 /** Returns the labels of a new cluster whose state directory is `dir`. */
-export function createLabels(dir: string): Readonly<Record<string, string>> {
+export function createLabels(
+  dir: string,
+  id = randomBytes(6).toString('hex'),
+): Readonly<Record<string, string>> {
   return {
     [LABEL.cluster]: basename(dir),
-    [LABEL.id]: randomBytes(6).toString('hex'),
+    [LABEL.id]: id,
     [LABEL.dir]: dir,
     [LABEL.host]: hostname(),
   };

@@ -7,6 +7,7 @@ import { connect } from 'node:net';
 import { hostname } from 'node:os';
 import type { UserError } from '../../base/user-error.ts';
 import type { Problem } from '../netns/probe.ts';
+import { getStoppedDirectory, hasRecord } from '../state/cluster-record.ts';
 import { FILES } from '../state/state-directory.ts';
 import { resolveEngine, engineVersion, type Engine } from './engine.ts';
 import { hasImage } from './image/base-image.ts';
@@ -69,11 +70,12 @@ export async function probeDocker({ measure = false } = {}): Promise<DockerProbe
   }
 }
 
-/** Returns the clusters started from this machine whose supervisor no longer responds. Throws `EngineError`. */
+/** Returns the clusters started from this machine whose supervisor no longer responds, unless they can resume. Throws `EngineError`. */
 export async function findDeadClusters(engine: Engine): Promise<EngineCluster[]> {
   const localClusters = (await findClusters(engine)).filter(({ host }) => host === hostname());
   const alive = await Promise.all(localClusters.map(({ dir }) => isListening(FILES.control(dir))));
-  return localClusters.filter((_, i) => !alive[i]);
+  const canResume = (dir: string): boolean => hasRecord(dir) || hasRecord(getStoppedDirectory(dir));
+  return localClusters.filter(({ dir }, i) => !alive[i] && !canResume(dir));
 }
 
 function isListening(path: string): Promise<boolean> {

@@ -35,6 +35,8 @@ export type Route = (source: string | undefined) => Socket;
 export interface HostConnectionOptions {
   /** The local directory for the tunnel's sockets. */
   readonly dir: string;
+  /** The directory on the host for data that outlives the connection, if any. */
+  readonly keptData: string | undefined;
   /** The routes of incoming connections, keyed by the label that each connection sends first. */
   readonly routes: ReadonlyMap<string, Route>;
   readonly onEvent: (event: AgentEvent) => void;
@@ -68,7 +70,11 @@ export class HostConnection {
       down: { here: this.#socket('in'), there: join(this.directory, 'in') },
       up: { here: this.#socket('up'), there: `${this.directory}.up` },
     };
-    const command = sshCommand(host.name, agentCommand(host, this.directory), tunnel);
+    const command = sshCommand(
+      host.name,
+      agentCommand(host, this.directory, options.keptData),
+      tunnel,
+    );
     this.#ssh = observeChild(spawnGroup(command, { stdio: ['pipe', 'ignore', 'pipe'] }));
   }
 

@@ -42,6 +42,7 @@ class HostsDriver implements Driver {
   readonly #placements = new Map<NodeName, Placement>();
   readonly #routes = new Map<string, Route>();
   #connections: readonly HostConnection[] = [];
+  #discardsData = false;
 
   constructor(config: Config, emit: Emit, proxy: LinkProxy | undefined) {
     this.#config = config;
@@ -64,7 +65,7 @@ class HostsDriver implements Driver {
     return placements;
   }
 
-  async link(from: NodeName, to: NodeName): Promise<Address> {
+  async link(from: NodeName, to: NodeName, remotePort = 0): Promise<Address> {
     const {
       peerPort,
       addresses: [host = LOOPBACK],
@@ -72,7 +73,7 @@ class HostsDriver implements Driver {
     const dial = (): Socket => this.#dial(to, peerPort, from);
     const port = await (this.proxy as LinkProxy).listen(from, to, LOOPBACK, dial);
     this.#routes.set(`${from}>${to}`, () => connect({ host: LOOPBACK, port, noDelay: true }));
-    return { host, port: await this.#host(from).machine.listen(host, 0, `${from}>${to}`) };
+    return { host, port: await this.#listen(this.#host(from), host, remotePort, `${from}>${to}`) };
   }
 
   /** Replaces the paths of Node and hermes with their paths on the host. */
@@ -107,16 +108,21 @@ class HostsDriver implements Driver {
     return this.#host(node).machine.isListening(node, port);
   }
 
-  async fetchData(node: NodeName, directory: string): Promise<void> {
+  async fetchData(node: NodeName, directory: string, source = ''): Promise<void> {
     const { machine, gone } = this.#host(node);
     if (gone) return;
     mkdirSync(directory, { recursive: true, mode: 0o700 });
-    for (const name of await machine.listData(node)) {
+    const { directories, files } = await machine.listData(node, source);
+    for (const name of files) {
       const path = join(directory, basename(name));
+      const read = (): Promise<string> =>
+        machine.readData(node, join(source, name), statSync(path).size);
       writeFileSync(path, '', { mode: 0o600 });
-      for (let chunk; (chunk = await machine.readData(node, name, statSync(path).size)) !== '';)
-        appendFileSync(path, chunk, 'base64');
+      for (let chunk; (chunk = await read()) !== '';) appendFileSync(path, chunk, 'base64');
     }
+    // A name from the host must not lead out of the directory.
+    for (const name of directories)
+      await this.fetchData(node, join(directory, join('/', name)), join(source, name));
   }
 
   erase(node: NodeName): Promise<void> {
@@ -133,11 +139,31 @@ class HostsDriver implements Driver {
     );
   }
 
+  discardData(): void {
+    this.#discardsData = true;
+  }
+
   async destroy(): Promise<readonly string[]> {
     await Promise.allSettled(this.#connections.map(({ machine }) => machine.destroy()));
+    const leftovers: string[] = [];
+    for (const { host, machine } of this.#discardsData ? this.#connections : []) {
+      const path = this.#getKeptData(host);
+      if (path !== undefined)
+        await machine.removeData().catch(() => leftovers.push(`${path} on ${host.name}`));
+    }
     this.proxy?.close();
     await Promise.all(this.#connections.map((connection) => connection.close()));
-    return [];
+    return leftovers;
+  }
+
+  /** A reboot may empty /tmp. The index is needed if two names lead to the same machine. */
+  #getKeptData(host: RemoteHost): string | undefined {
+    const { record, options } = this.#config;
+    return record && `/var/tmp/hermes-data-${record.dataId}-${options.indexOf(host) + 1}`;
+  }
+
+  #listen({ machine }: HostConnection, host: string, port: number, way: string): Promise<number> {
+    return machine.listen(host, port, way, this.#config.detached === true);
   }
 
   #host(node: NodeName): HostConnection {
@@ -161,15 +187,17 @@ class HostsDriver implements Driver {
     const others = this.#connections.filter((connection) => connection !== this.#host(node));
     const findSender = (source: string | undefined): NodeName | undefined =>
       [...this.#placements.values()].find((each) => each.host === source)?.node;
-    const opened = [peerPort, ...ports].flatMap((port) => {
+    // The built-in store's peers do not use its client port, through which `nobody` could otherwise reach it.
+    const published = this.#config.frames === 'replica' ? [peerPort] : [peerPort, ...ports];
+    const opened = published.flatMap((port) => {
       this.#routes.set(`${node}:${port}`, (source) => this.#dial(node, port, findSender(source)));
-      return others.map(({ machine }) => machine.listen(host, port, `${node}:${port}`));
+      return others.map((other) => this.#listen(other, host, port, `${node}:${port}`));
     });
     await Promise.all(opened);
   }
 
   async #connect(count: number): Promise<void> {
-    const { dir, logDir, options } = this.#config;
+    const { dir, logDir, options, record } = this.#config;
     const logs = new Map<NodeName, LogWriter>();
     const onEvent = (event: AgentEvent): void => {
       if (event.type === 'state' && event.state === 'down') logs.get(event.node)?.flush();
@@ -180,14 +208,18 @@ class HostsDriver implements Driver {
     const open = (host: RemoteHost): Promise<HostConnection> =>
       HostConnection.open(host, {
         dir,
+        keptData: this.#getKeptData(host),
         routes: this.#routes,
         onEvent,
         onLost: (reason) => this.#onHostLost(host.name, reason),
       });
-    const opened = await Promise.allSettled(options.slice(0, count).map(open));
+    // The host of a node depends on the number of hosts, so a resumed cluster uses exactly those of its record.
+    const hosts = record?.state === undefined ? options.slice(0, count) : options;
+    const opened = await Promise.allSettled(hosts.map(open));
     this.#connections = opened.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []));
     const failed = opened.find((each) => each.status === 'rejected');
     if (failed !== undefined) throw failed.reason;
+    if (record) await Promise.all(this.#connections.map(({ machine }) => machine.lockData()));
   }
 
   #onHostLost(lost: string, reason: string): void {

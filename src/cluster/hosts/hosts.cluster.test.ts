@@ -1,12 +1,19 @@
 /** Runs replicas over SSH on three machines that are simulated with namespaces. */
-import { readdirSync } from 'node:fs';
-import { delimiter, join } from 'node:path';
+import { existsSync, readdirSync } from 'node:fs';
+import { delimiter, dirname, join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import type { FaultReport, Link } from '../../nemesis/fault.ts';
 import { conforms, type SystemUnderTest } from '../target.case.ts';
 import type { System, SystemEvent } from '../system.ts';
 import type { Target } from '../target.ts';
-import { expectSavedKey, run, startWithKey } from '../../cli/cluster/saved-data.case.ts';
+import {
+  expectRedisKey,
+  expectResumed,
+  expectSavedKey,
+  interrupt,
+  run,
+  startWithKey,
+} from '../../cli/cluster/saved-data.case.ts';
 import { examineHosts } from '../../cli/doctor/hosts.ts';
 import {
   eventually,
@@ -16,8 +23,10 @@ import {
 } from '../lab.case.ts';
 import { start } from '../../cli/start.case.ts';
 import { driverConforms } from '../driver.case.ts';
+import { findTool } from '../netns/tool.ts';
 import { resolveRuntime } from '../runtimes.ts';
 import { clusterNames } from '../state/state-directory.ts';
+import { listClusters } from '../supervisor/supervisor-client.ts';
 import { replicaTarget } from '../../kv/target/replica.ts';
 import { expectDaemonsReached } from '../local/daemons.case.ts';
 import { expectRootDropped } from '../local/drop-root.case.ts';
@@ -63,6 +72,13 @@ function remotePids(text = ''): number[] {
 function onHosts(hosts: readonly string[]): string[] {
   const files = hosts.flatMap((host) => readdirSync(join(machines.dir, host, 'tmp')));
   return [...files, ...remotePids().map((pid) => `process ${pid}`)];
+}
+
+/** Returns the directory in which the running cluster keeps its data on m1. The machines share this one's /var/tmp. */
+async function findDataDirectory(): Promise<string> {
+  const directory = dirname((await listClusters())[0]!.nodes[0]!.dataDir);
+  expect(existsSync(directory)).toBe(true);
+  return directory;
 }
 
 /** Injects packet loss on all links for a while and returns the fault's report. */
@@ -148,11 +164,38 @@ describe.skipIf(reason !== undefined)(
       expect(code, stdout + stderr).toBe(0);
     });
 
-    test('cluster down fetches the data from the hosts (nightly)', async () => {
-      await startWithKey('--hosts m1,m2 --protocol raft');
-      await expectSavedKey(await run('down'), 2);
-      expect(onHosts(['m1', 'm2'])).toEqual([]);
-    });
+    test.each(['process', 'netns'])(
+      '%s: a cluster resumes on the hosts, and cluster down fetches its data (nightly)',
+      { timeout: 180_000 },
+      async (runtime) => {
+        const basePort = await startWithKey(`--hosts m1,m2 --protocol raft --runtime ${runtime}`);
+        const data = await findDataDirectory();
+        for (const how of ['SIGTERM', 'reboot'] as const) {
+          await interrupt(how);
+          await expectResumed(basePort);
+        }
+        await interrupt('SIGKILL');
+        await expectSavedKey(await run('down'), 2);
+        expect(onHosts(['m1', 'm2'])).toEqual([]);
+        expect(existsSync(data)).toBe(false);
+      },
+    );
+
+    test.skipIf(!findTool('redis-server'))(
+      'a third-party system resumes on the hosts, whose forwarders reject other users (nightly)',
+      async () => {
+        const basePort = await startWithKey('--hosts m1,m2 --target redis --nodes 2');
+        const data = await findDataDirectory();
+        await interrupt('reboot');
+        await expectResumed(basePort);
+        const get = `redis-cli -p ${basePort + 1} GET k 2>&1 || true`;
+        expect(machines.on('m2', get).trim()).toBe('v');
+        const setpriv = 'setpriv --reuid 12345 --regid 12345 --clear-groups';
+        expect(machines.on('m2', `${setpriv} ${get}`)).toMatch(/closed|reset/);
+        expectRedisKey(await run('down'));
+        expect(existsSync(data)).toBe(false);
+      },
+    );
 
     test('binds plain processes and their forwarded ports only to loopback', async () => {
       const system = await openOn('process', ['m1', 'm2'], 'listeners');

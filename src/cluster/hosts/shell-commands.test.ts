@@ -83,7 +83,7 @@ describe.each(selectVariants(['sh', 'bash', 'zsh', 'fish', 'tcsh'], 2))('in %s',
       JSON.parse(
         typed(shell, agentCommand({ name: 'm1', node: process.execPath, program }, directory)),
       ),
-    ).toEqual([directory]);
+    ).toEqual([directory, '']);
     expect(existsSync(directory)).toBe(false);
   });
 });

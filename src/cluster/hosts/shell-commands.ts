@@ -43,12 +43,17 @@ export function unpackCommand(name: string): string {
   ]);
 }
 
-/** Returns a command that runs the agent and removes its files afterwards, however it exits. */
-export function agentCommand({ node, program, netns }: RemoteHost, directory: string): string {
+/** Returns a command that runs the agent and removes its files afterwards, however it exits, except those in `keptData`. */
+export function agentCommand(
+  { node, program, netns }: RemoteHost,
+  directory: string,
+  keptData = '',
+): string {
   const agent = [
     node,
     `${program}${INSIDE}/agent.js`,
     directory,
+    keptData,
     ...(netns ? [netns.iptables] : []),
   ];
   const command = netns === undefined ? agent : unshareCommand(netns.privilege, agent);

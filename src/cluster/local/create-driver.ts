@@ -29,6 +29,7 @@ const ABSENT: Record<Exclude<keyof Driver, keyof LocalDriver | 'forward'>, undef
   companion: undefined,
   awaitWrite: undefined,
   fetchData: undefined,
+  discardData: undefined,
   replace: undefined,
   awaitReplacement: undefined,
   awaitReadiness: undefined,

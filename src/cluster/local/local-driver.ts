@@ -57,14 +57,17 @@ export class LocalDriver extends Machine {
   }
 
   /** In namespaces, the proxy listens on the receiver's hub address and connects from the sender's (see `Subnet`). */
-  async link(from: NodeName, to: NodeName): Promise<Address> {
+  async link(from: NodeName, to: NodeName, port = 0): Promise<Address> {
     const {
       host,
       peerPort,
       addresses: [listen = LOOPBACK],
     } = this.#placements.get(to) as Placement;
     const route = { host, port: peerPort, source: this.#placements.get(from)?.addresses[0] };
-    return { host: listen, port: await (this.proxy as LinkProxy).listen(from, to, listen, route) };
+    return {
+      host: listen,
+      port: await (this.proxy as LinkProxy).listen(from, to, listen, route, port),
+    };
   }
 
   override async start(node: NodeName, program: Command): Promise<void> {

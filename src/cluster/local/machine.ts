@@ -55,10 +55,10 @@ export class Machine implements Driver {
     if (isolated) await this.#createNamespaces(nodes);
     const peerPorts = isolated ? [] : await freePorts(LOOPBACK, nodes.length);
     for (const node of nodes) mkdirSync(this.dataDir(node), { recursive: true, mode: 0o700 });
-    return nodes.map((node, i) => ({
+    return members.map(({ node, previous }, i) => ({
       node,
       host: isolated ? NETNS.node(node) : LOOPBACK,
-      peerPort: peerPorts[i] ?? PEER_PORT,
+      peerPort: previous?.peerPort ?? peerPorts[i] ?? PEER_PORT,
       addresses: isolated ? NETNS.addresses(node) : [],
       dataDir: this.dataDir(node),
     }));

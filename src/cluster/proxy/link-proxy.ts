@@ -46,11 +46,17 @@ export class LinkProxy {
   }
 
   /** Opens the listener through which `from` reaches `to`, and returns its port. */
-  async listen(from: NodeName, to: NodeName, host: string, route: Route): Promise<number> {
+  async listen(
+    from: NodeName,
+    to: NodeName,
+    host: string,
+    route: Route,
+    port = 0,
+  ): Promise<number> {
     const server = createServer({ noDelay: true }, (incoming) =>
       this.#accept(from, to, incoming, route),
     );
-    await once(server.listen({ host, port: 0 }), 'listening');
+    await once(server.listen({ host, port }), 'listening');
     this.#servers.set(linkName(from, to), server);
     return (server.address() as AddressInfo).port;
   }

@@ -19,7 +19,6 @@ import {
 } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
-import { moveDataAside } from './saved-data.ts';
 
 const PREFIX = '.hermes-data-';
 
@@ -87,18 +86,26 @@ function ancestors(path: string): string[] {
   return parent === path ? [] : [parent, ...ancestors(parent)];
 }
 
-/** Removes a cluster's directory, and its data wherever that is stored. Returns the path of any data that was kept. */
-export function removeClusterDirectory(dir: string): string | undefined {
-  const saved = moveDataAside(dir);
+/** After a reboot has emptied /tmp, another user may have created a directory in the place of a cluster's data. */
+export function hasOwnData(clusterDir: string): boolean {
+  const link = join(clusterDir, 'data');
+  const isLink = lstatSync(link, { throwIfNoEntry: false })?.isSymbolicLink() === true;
+  return isOwnDirectory(isLink ? readlinkSync(link) : link);
+}
+
+export function isOwnDirectory(path: string): boolean {
+  const stats = lstatSync(path, { throwIfNoEntry: false });
+  return stats?.isDirectory() === true && stats.uid === process.getuid?.();
+}
+
+/** Removes a cluster's directory, and its data wherever that is stored. */
+export function removeClusterDirectory(dir: string): void {
   const link = join(dir, 'data');
   if (lstatSync(link, { throwIfNoEntry: false })?.isSymbolicLink() === true) {
     const data = readlinkSync(link);
-    // After a reboot has emptied /tmp, another user may have created a directory of the same name.
-    const owned = lstatSync(data, { throwIfNoEntry: false })?.uid === process.getuid?.();
-    if (owned && basename(data).startsWith(PREFIX)) removeTree(data);
+    if (isOwnDirectory(data) && basename(data).startsWith(PREFIX)) removeTree(data);
   }
   removeTree(dir);
-  return saved;
 }
 
 /**

@@ -1,31 +1,36 @@
-/** Keeps the data of a cluster whose directory is about to be removed. */
-import { existsSync, mkdirSync, renameSync } from 'node:fs';
+/** Keeps the data of a cluster that is about to be removed or reset. */
+import { execFileSync } from 'node:child_process';
+import { existsSync, lstatSync, mkdirSync, readlinkSync, renameSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { shellQuote } from '../../base/shell-quote.ts';
+import { stateRoot } from './state-directory.ts';
 
-/** The script that starts the nodes on their data. Data without it is disposable. */
+/** The script that starts the replicas of the built-in store on their data. */
 export function getStartScript(data: string): string {
   return join(data, 'start.sh');
 }
 
-export function hasDataToKeep(clusterDir: string): boolean {
-  return existsSync(getStartScript(join(clusterDir, 'data')));
-}
-
-/** Moves the data of a stopped cluster to `STATE/.saved`, unless it is disposable, and returns its new path. */
-export function moveDataAside(clusterDir: string): string | undefined {
-  if (!hasDataToKeep(clusterDir)) return undefined;
+/** Moves the data in a cluster's directory to `STATE/.saved`, and returns its new path. The nodes must be down. */
+export function moveDataAside(clusterDir: string): string {
   const time = new Date().toISOString().replaceAll(/[-:]/g, '');
-  const saved = join(dirname(clusterDir), '.saved', `${basename(clusterDir)}-${time}`);
+  const saved = join(stateRoot(), '.saved', `${basename(clusterDir)}-${time}`);
   mkdirSync(dirname(saved), { recursive: true, mode: 0o700 });
-  renameSync(join(clusterDir, 'data'), saved);
+  const data = join(clusterDir, 'data');
+  if (lstatSync(data).isSymbolicLink()) {
+    // The data of nodes that run as `nobody` may be on another file system.
+    execFileSync('mv', ['--', readlinkSync(data), saved], { stdio: 'pipe' });
+    rmSync(data);
+  } else renameSync(data, saved);
   return saved;
 }
 
 export function describeSavedData(saved: string): string {
+  const script = getStartScript(saved);
   return [
     'its data may hold your keys, so it was moved aside',
-    `  to use it:    ${shellQuote(getStartScript(saved))}`,
+    existsSync(script)
+      ? `  to use it:    ${shellQuote(script)}`
+      : '  to use it:    start a server on the directory of a node in it',
     `  to delete it: rm -r ${shellQuote(saved)}`,
   ].join('\n');
 }

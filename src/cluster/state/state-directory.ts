@@ -98,5 +98,6 @@ export const FILES = {
   data: (dir: string, node: string) => join(dir, 'data', node),
   logs: (dir: string) => join(dir, 'nodes'),
   faults: (dir: string) => join(dir, 'faults.json'),
+  record: (dir: string) => join(dir, 'cluster.json'),
   holderLog: (dir: string) => join(dir, 'holder.log'),
 } as const;

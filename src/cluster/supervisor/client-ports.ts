@@ -31,16 +31,12 @@ export async function reservePorts(
   count: number,
   skip = 0,
 ): Promise<ReservedPorts> {
-  if (requested !== undefined) {
-    const servers = await listenOnAll(requested, count);
-    if (typeof servers === 'number') throw await portInUseError(servers, requested, count);
-    return { base: requested, guard: await tryListen(requested), servers };
-  }
+  if (requested !== undefined) return reserveExactPorts(requested, listPorts(requested, count));
   const step = Math.ceil((count + 1) / BLOCK) * BLOCK;
   for (let base = FIRST_BASE + skip * step; base <= LAST_BASE; base += step) {
     const guard = await tryListen(base);
     if (guard === undefined) continue;
-    const servers = await listenOnAll(base, count);
+    const servers = await listenOnAll(listPorts(base, count));
     if (typeof servers !== 'number') return { base, guard, servers };
     guard.close();
   }
@@ -48,6 +44,20 @@ export async function reservePorts(
     `could not find ${count} consecutive free ports between ${FIRST_BASE} and ${LAST_BASE + BLOCK}.`,
     'Choose another range with --base-port, or stop clusters with: hermes cluster down --all',
   );
+}
+
+/** Like `reservePorts`, for these ports of the block at `base`. */
+export async function reserveExactPorts(
+  base: number,
+  ports: readonly number[],
+): Promise<ReservedPorts> {
+  const servers = await listenOnAll(ports);
+  if (typeof servers === 'number') throw await portInUseError(servers, base, ports.length);
+  return { base, guard: await tryListen(base), servers };
+}
+
+function listPorts(base: number, count: number): number[] {
+  return Array.from({ length: count }, (_, i) => base + 1 + i);
 }
 
 /** Returns whether a search for free ports takes this port as the base of a block. */
@@ -67,14 +77,12 @@ export async function reservePort(base: number, offset: number): Promise<Server>
 }
 
 /** Listens on all of the ports. Returns the listeners, or the first port that is in use. */
-async function listenOnAll(base: number, count: number): Promise<Server[] | number> {
-  const results = await Promise.all(
-    Array.from({ length: count }, (_, i) => tryListen(base + 1 + i)),
-  );
+async function listenOnAll(ports: readonly number[]): Promise<Server[] | number> {
+  const results = await Promise.all(ports.map((port) => tryListen(port)));
   const servers = results.filter((server) => server !== undefined);
-  if (servers.length === count) return servers;
+  if (servers.length === ports.length) return servers;
   await releasePorts(servers);
-  return base + 1 + results.indexOf(undefined);
+  return ports[results.indexOf(undefined)] as number;
 }
 
 async function portInUseError(port: number, base: number, count: number): Promise<UserError> {

@@ -1,6 +1,6 @@
 /** Tracks the members of a cluster, including those that joined or left after the start, and controls them. */
 import { appendFile } from 'node:fs/promises';
-import type { Server } from 'node:net';
+import type { Server, Socket } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MAX_NODES, nodeId, nodeName } from '../../base/node-name.ts';
@@ -11,15 +11,17 @@ import { oneWayMs } from '../regions/regions.ts';
 import type { NodeInfo } from '../target/node-info.ts';
 import type { Target } from '../target.ts';
 import { buildNodeCommands } from '../target/node-commands.ts';
-import { getClusterId, getSecret } from '../target/target-spec.ts';
+import { getClusterId, getSecret, isReplica } from '../target/target-spec.ts';
 import type { Command, Driver, DriverEvent, Programs } from '../driver.ts';
 import type { Exit } from '../exits/assess-exit.ts';
 import { findNode } from '../find-node.ts';
 import { KeyedMutex } from '../keyed-mutex.ts';
 import { awaitWrite } from '../local/await-write.ts';
+import { isOpenedBy, OTHER_USER_ERROR, rejectConnection } from '../local/socket-owner.ts';
 import { NodePackets } from '../netns/node-packets.ts';
 import { portOf, releasePorts } from '../ports.ts';
-import { reservePort, reservePorts } from './client-ports.ts';
+import type { ClusterState, RecordedMember } from '../state/cluster-record.ts';
+import { reserveExactPorts, reservePort, reservePorts } from './client-ports.ts';
 import { ForwardedPort } from './forwarded-port.ts';
 import { LinkFaults } from './link-faults.ts';
 import { createMember, describeMembers, type Member, toNodeInfos } from './members.ts';
@@ -33,12 +35,14 @@ export class Cluster {
   /** The initial members, including any that were replaced since. */
   founders: readonly NodeName[];
   /** The members that left the cluster and whose process was then stopped. */
-  readonly left = new Set<NodeName>();
+  readonly left: Set<NodeName>;
   basePort = 0;
   /** Called whenever a member starts again, whatever the cause. */
   onRestart: (node: NodeName) => void = () => {};
   /** Called if the supervisor has stopped a member that cannot continue. */
   onExit: (exit: Exit) => void = () => {};
+  /** Called whenever `state` has changed. */
+  onChange: () => void = () => {};
   readonly #config: SupervisorConfig;
   readonly #stopping: AbortSignal;
   readonly #packets: NodePackets;
@@ -57,9 +61,12 @@ export class Cluster {
     this.#config = config;
     this.driver = driver;
     this.#stopping = stopping;
-    this.founders = config.nodes;
+    const resumed = config.record?.state;
+    this.founders = resumed?.founders ?? config.nodes;
+    this.left = new Set(resumed?.left);
     this.#identity = getClusterId(config.secret);
-    this.#nextId = Math.max(...config.nodes.map((node) => nodeId(node) ?? 0)) + 1;
+    this.#nextId =
+      resumed?.nextId ?? Math.max(...config.nodes.map((node) => nodeId(node) ?? 0)) + 1;
     this.#packets = new NodePackets({
       run: (node, argv, input = '') => driver.exec(node, argv, input),
       addresses: (node) => this.#members.get(node)?.addresses ?? [],
@@ -72,6 +79,17 @@ export class Cluster {
 
   get infos(): readonly NodeInfo[] {
     return toNodeInfos(this.#current(), this.#config, this.#identity);
+  }
+
+  /** Everything that a later supervisor needs to know about the members. */
+  get state(): Omit<ClusterState, 'target'> {
+    const { basePort, founders } = this;
+    const members = this.#current().map(({ node, ports, host, peerPort, proxies }) => {
+      const proxyPorts = Object.fromEntries([...proxies].map(([to, { port }]) => [to, port]));
+      return { node, ports, host, peerPort, proxyPorts };
+    });
+    const left = [...this.left];
+    return { identity: this.#identity, basePort, nextId: this.#nextId, founders, left, members };
   }
 
   describe(): readonly MemberDescription[] {
@@ -117,9 +135,13 @@ export class Cluster {
   /** Creates the initial members. Their named ports follow the client ports of all members. */
   async prepare(): Promise<readonly NodeInfo[]> {
     if (this.basePort !== 0) throw new Error('the members have already been created');
-    const { nodes, ports = [], basePort, skipBlocks } = this.#config;
+    const { nodes, ports = [], basePort, skipBlocks, record } = this.#config;
     const count = nodes.length * (1 + ports.length);
-    const { base, guard, servers } = await reservePorts(basePort, count, skipBlocks);
+    const resumed = record?.state;
+    const { base, guard, servers } =
+      resumed !== undefined && resumed.basePort === basePort
+        ? await reserveExactPorts(basePort, interleavePorts(resumed.members))
+        : await reservePorts(basePort, count, skipBlocks);
     this.basePort = base;
     if (guard !== undefined) this.#servers.push(guard);
     const byNode = Map.groupBy(servers, (_, i) => nodes[i % nodes.length] as NodeName);
@@ -135,10 +157,22 @@ export class Cluster {
     await this.#launch(member, 'first');
   }
 
+  /** Starts the members of a resumed cluster as after a crash, except those that had left. */
+  async startResumed(target: Target): Promise<void> {
+    const start = async (member: Member): Promise<void> => {
+      this.configure(member.node, target);
+      if (this.driver.forward === undefined) await releasePorts(member.servers);
+      // `restart` applies only to a member that has run before.
+      if (this.left.has(member.node)) member.starts = 1;
+      else await this.#launch(member, 'again');
+    };
+    await Promise.all(this.#current().map(start));
+  }
+
   /** Restarts a member with its existing data. Returns false if it is running, lost or unknown. */
   async restart(node: NodeName): Promise<boolean> {
     const member = this.#members.get(node);
-    this.left.delete(node);
+    if (this.left.delete(node)) this.onChange();
     if (member?.state !== 'down' || member.starts === 0) return false;
     if (member.starting || member.lost || member.removed) return false;
     await this.#launch(member, 'again');
@@ -215,6 +249,7 @@ export class Cluster {
   /** Stops the process of a member that has left the cluster. */
   async retire(node: NodeName): Promise<void> {
     this.left.add(this.#member(node).node);
+    this.onChange();
     await this.driver.signal(node, 'stop');
   }
 
@@ -247,6 +282,7 @@ export class Cluster {
         for (let i = 1; i <= count; i++)
           servers.push(await reservePort(this.basePort, id * count + i));
         await this.#create(new Map([[node, servers]]));
+        this.onChange();
         const info = findNode(this.infos, node);
         await this.start(node, buildNodeCommands(target, info, this.founders, prepare(node)));
         return info;
@@ -282,6 +318,7 @@ export class Cluster {
       this.left.clear();
       this.founders = nodes;
       this.#identity = getClusterId(getSecret(target));
+      this.onChange();
       const { infos } = this;
       await Promise.all(
         infos.map((info) => this.start(info.name, buildNodeCommands(target, info, nodes))),
@@ -308,13 +345,15 @@ export class Cluster {
     this.#servers.push(...specs.flatMap(({ servers }) => servers));
     // The cluster may be stopped during any step, and nothing must be created after its removal.
     this.#stopping.throwIfAborted();
-    const placements = await driver.create(specs.map(({ node, ports }) => ({ node, ports })));
+    const placements = await driver.create(
+      specs.map(({ node, ports }) => ({ node, ports, previous: this.#findPrevious(node) })),
+    );
     this.#stopping.throwIfAborted();
     for (const spec of specs) {
       const { node, servers } = spec;
       this.#members.set(node, createMember(spec, placements));
       for (const server of servers)
-        server.on('connection', (socket) => driver.forward?.(socket, node, portOf(server)));
+        server.on('connection', (socket) => void this.#forward(socket, node, portOf(server)));
       // A pod may serve while its member counts as down, because Kubernetes reports its state late.
       if (driver.forward !== undefined && this.#config.layout?.kubernetes === undefined)
         this.#forwardedPorts.set(
@@ -328,10 +367,27 @@ export class Cluster {
     await Promise.all(added.filter(([from, to]) => from !== to).map((link) => this.#connect(link)));
   }
 
+  /** Unlike a third-party system, the built-in store takes all addresses from its flags, and so can use any free ones. */
+  #findPrevious(node: NodeName): RecordedMember | undefined {
+    const { target, record } = this.#config;
+    if (record?.state === undefined || isReplica(target)) return undefined;
+    return record.state.members.find((each) => each.node === node);
+  }
+
+  async #forward(socket: Socket, node: NodeName, port: number): Promise<void> {
+    const { detached, target } = this.#config;
+    socket.on('error', () => {}).allowHalfOpen = true;
+    if (!detached || (await isOpenedBy(socket, [process.getuid?.() ?? 0])))
+      this.driver.forward?.(socket, node, port);
+    else if (isReplica(target)) rejectConnection(socket, OTHER_USER_ERROR);
+    else socket.destroy();
+  }
+
   /** Gives a link its proxy, if proxies are enabled, and the delay between its regions. */
   async #connect([from, to]: Link): Promise<void> {
     const { links, regions } = this.#config;
-    const address = links === 'proxy' ? await this.driver.link?.(from, to) : undefined;
+    const port = this.#findPrevious(from)?.proxyPorts[to] ?? 0;
+    const address = links === 'proxy' ? await this.driver.link?.(from, to, port) : undefined;
     if (address !== undefined) this.#member(from).proxies.set(to, address);
     const delayMs = regions && oneWayMs(regions, nodeId(from) ?? 0, nodeId(to) ?? 0);
     if (delayMs) await this.linkFaults.delayPermanently([from, to], delayMs);
@@ -353,6 +409,7 @@ export class Cluster {
       for (const server of member.servers) server.close();
     }
     this.left.delete(node);
+    this.onChange();
     this.#packets.forget(node);
     await this.driver.remove?.(node);
   }
@@ -378,4 +435,11 @@ export class Cluster {
     if (member?.removed !== false) throw new Error(`unknown node ${node}`);
     return member;
   }
+}
+
+/** Lists the ports in the order of a new cluster: the client ports of all members, and then each named port. */
+function interleavePorts(members: readonly RecordedMember[]): number[] {
+  return (members[0]?.ports ?? []).flatMap((_, i) =>
+    members.map(({ ports }) => ports[i] as number),
+  );
 }

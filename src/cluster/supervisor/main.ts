@@ -10,6 +10,7 @@ import { createInterface } from 'node:readline';
 import { addCredential, importSecrets } from '../../base/secrets.ts';
 import { redactLogs } from '../../history/log-files.ts';
 import type { CreateDriver } from '../driver.ts';
+import { claimStopped } from '../state/cluster-record.ts';
 import { Supervisor } from './supervisor.ts';
 import type { SupervisorConfig } from './supervisor-config.ts';
 
@@ -34,7 +35,8 @@ async function main(config: SupervisorConfig): Promise<void> {
   const driver = await createDriver(config, (event) => supervisor.handleEvent(event));
   try {
     // mkdir fails if the directory exists, which ensures that two supervisors never share a cluster name.
-    mkdirSync(config.dir, { mode: 0o700 });
+    if (config.record?.state === undefined) mkdirSync(config.dir, { mode: 0o700 });
+    else claimStopped(config.dir);
   } catch (error) {
     report({ error: (error as NodeJS.ErrnoException).code ?? String(error) });
     process.exit(1);

@@ -3,7 +3,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, existsSync, openSync, renameSync, rmdirSync, rmSync, statSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
-import { extname } from 'node:path';
+import { extname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
@@ -12,8 +12,14 @@ import { UserError } from '../../base/user-error.ts';
 import { makeDirectory } from '../../history/make-directory.ts';
 import { Rpc } from '../control/rpc.ts';
 import { lastLines } from '../local/node-process.ts';
+import {
+  adviseOnStopped,
+  hasRecord,
+  listStoppedClusters,
+  markStopped,
+} from '../state/cluster-record.ts';
 import { removeClusterDirectory } from '../state/data-directory.ts';
-import { describeSavedData } from '../state/saved-data.ts';
+import { describeSavedData, getStartScript, moveDataAside } from '../state/saved-data.ts';
 import { clusterDir, clusterNames, FILES, makeStateRoot } from '../state/state-directory.ts';
 import { withTimeout } from '../../base/timers.ts';
 import type { ControlCalls, ClusterDescription, SupervisorConfig } from './supervisor-config.ts';
@@ -32,7 +38,7 @@ export class SupervisorClient extends Rpc<ControlCalls> {
   }
 }
 
-/** Connects to a cluster's supervisor, if it is running. The leftovers of a crashed supervisor are removed. */
+/** Connects to a cluster's supervisor, if it is running. A crashed one's cluster is marked as stopped or removed. */
 export async function findSupervisor(name: string): Promise<SupervisorClient | undefined> {
   const dir = clusterDir(name);
   for (;;) {
@@ -43,18 +49,31 @@ export async function findSupervisor(name: string): Promise<SupervisorClient | u
     if (Date.now() - changedAt > STARTUP_GRACE_MS) break;
     await sleep(50);
   }
+  if (hasRecord(dir)) markStopped(dir);
   // HERMES_STATE may contain unrelated directories, which must not be removed.
-  if (!existsSync(FILES.control(dir)) && !existsSync(FILES.holderLog(dir))) return undefined;
-  const saved = removeClusterDirectory(dir);
-  if (saved !== undefined)
-    process.stderr.write(`cluster ${name} stopped unexpectedly; ${describeSavedData(saved)}\n`);
+  else if (existsSync(FILES.control(dir)) || existsSync(FILES.holderLog(dir)))
+    removeCrashed(name, dir);
   return undefined;
+}
+
+/** The builds up to `fb6e737b` wrote no record, and marked the data that they would keep with its start script. */
+function removeCrashed(name: string, dir: string): void {
+  if (existsSync(getStartScript(join(dir, 'data')))) {
+    const saved = describeSavedData(moveDataAside(dir));
+    process.stderr.write(`cluster ${name} stopped unexpectedly; ${saved}\n`);
+  }
+  removeClusterDirectory(dir);
 }
 
 /** Connects to a cluster's supervisor. If it is not running, throws a `UserError` that lists the running clusters. */
 export async function requireSupervisor(name: string): Promise<SupervisorClient> {
   const supervisor = await findSupervisor(name);
   if (supervisor !== undefined) return supervisor;
+  if (listStoppedClusters().includes(name))
+    throw new UserError(
+      `cluster ${name} has stopped, and still has its data.`,
+      adviseOnStopped(name),
+    );
   const others = (await listClusters()).map((cluster) => cluster.name);
   throw new UserError(
     `no cluster named "${name}" is running.`,
@@ -124,7 +143,7 @@ export async function startSupervisor(config: SupervisorConfig): Promise<OwnedSu
   );
   try {
     const failure = await waitUntilListening(child, gone);
-    if (failure === 'EEXIST') throw nameTakenError(config.name);
+    if (failure === 'EEXIST' || failure === 'ENOENT') throw nameTakenError(config.name);
     if (failure !== undefined) {
       const text = lastLines(logFile).join('\n');
       throw new Error(

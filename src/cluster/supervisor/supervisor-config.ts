@@ -117,6 +117,8 @@ export interface ControlCalls {
   /** Returns whether a member serves, even if no client connects to it. */
   serves: { args: { node: NodeName }; result: boolean };
   loadTarget: { args: Record<never, never>; result: void };
+  /** Starts the members of a resumed cluster on their data. */
+  resume: { args: Record<never, never>; result: void };
   keep: { args: Record<never, never>; result: void };
   /** Runs a command in a member's network namespace, and returns its stdout. */
   exec: { args: { node: NodeName; argv: readonly string[] }; result: string };
@@ -126,7 +128,7 @@ export interface ControlCalls {
   spawn: { args: { node: NodeName; argv: readonly string[]; group: number }; result: string };
   /** Calls a method of the driver's `companion`. */
   companion: { args: { method: string; args: unknown }; result: unknown };
-  /** Copies the data of the stopped members into the cluster's directory, unless it is there already. */
+  /** Shuts the members down, and copies their data into the cluster's directory, unless it is there already. */
   fetchData: { args: Record<never, never>; result: void };
   /** Removes the files of a member that is down. */
   erase: { args: { node: NodeName }; result: void };

@@ -110,7 +110,7 @@ describe.each(kinds)('%s: cleanup after a kill', (kind) => {
     await expect.poll(nodeStates, POLL).toEqual(['running', 'running', 'running']);
     const [cluster] = await listClusters();
     expect(cluster).toMatchObject({ name: 'kept', runtime: kind, kept: true });
-    expect(await stopCluster('kept')).toEqual({ name: 'kept', left: [] });
+    expect(await stopCluster('kept')).toMatchObject({ name: 'kept', left: [] });
     expect(await eventually(() => findClusterProcesses(state.root).length === 0, 20_000)).toBe(
       true,
     );

@@ -1,6 +1,6 @@
 /**
  * The supervisor of a cluster: a detached process that owns all of the cluster's resources and serves commands on a
- * control socket. When it exits, nothing of the cluster remains, except data that may hold the user's keys.
+ * control socket. When it exits, nothing of the cluster remains, except the data of one with a record.
  */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:net';
@@ -23,8 +23,8 @@ import { namesUnsupportedError } from '../disk/unsupported-calls.ts';
 import { findExitError } from '../exits/classify-exit.ts';
 import { matchDeclared } from '../exits/declared-exits.ts';
 import { type ExitEvent, assessExit } from '../exits/assess-exit.ts';
+import { hasRecord, markStopped, writeRecord } from '../state/cluster-record.ts';
 import { removeClusterDirectory } from '../state/data-directory.ts';
-import { hasDataToKeep } from '../state/saved-data.ts';
 import { FILES } from '../state/state-directory.ts';
 import { killGroups } from '../watchdog.ts';
 import { ActiveFaults } from './active-faults.ts';
@@ -81,6 +81,9 @@ export class Supervisor {
     const engine = new FaultEngine(this.#site);
     cluster.onRestart = (node) => void programs.restarted(node).catch(() => {});
     cluster.onExit = (exit) => this.handleEvent({ type: 'exit', ...exit });
+    cluster.onChange = () => {
+      if (this.kept && hasRecord(config.dir)) this.#writeRecord();
+    };
     this.#config = config;
     this.#spec = config.target;
     this.#cluster = cluster;
@@ -174,23 +177,35 @@ export class Supervisor {
     return this.#stopping.signal.aborted;
   }
 
-  /** Stops the cluster, removes its directory and returns whatever could not be removed. This is idempotent. */
+  /** Stops the cluster, and returns whatever could not be removed. This is idempotent. */
   stop(): Promise<readonly string[]> {
     return (this.#stopped ??= this.#stop());
   }
 
   async #stop(): Promise<readonly string[]> {
     this.#stopping.abort();
+    const { dir } = this.#config;
+    const keepsData = hasRecord(dir);
+    if (!keepsData) this.#cluster.driver.discardData?.();
     const leftovers = [...(await this.#cluster.destroy())];
     await killGroups();
     this.#server?.close();
     try {
-      // If a signal ends the supervisor, the next command moves the user's data aside, because only it can report that.
-      if (!hasDataToKeep(this.#config.dir)) removeClusterDirectory(this.#config.dir);
+      if (keepsData) markStopped(dir);
+      else removeClusterDirectory(dir);
     } catch (error) {
-      leftovers.push(`${this.#config.dir}: ${(error as Error).message}`);
+      leftovers.push(`${dir}: ${(error as Error).message}`);
     }
     return leftovers;
+  }
+
+  #writeRecord(): void {
+    const { dir, record, password } = this.#config;
+    if (record === undefined) return;
+    writeRecord(dir, {
+      ...record,
+      state: { ...this.#cluster.state, target: this.#spec, password },
+    });
   }
 
   #methods(caller: Rpc): Methods<ControlCalls> {
@@ -222,7 +237,11 @@ export class Supervisor {
           () => {},
           () => {},
         ),
-      keep: () => void (this.kept = true),
+      resume: async () => cluster.startResumed(await this.#getTarget()),
+      keep: () => {
+        this.#writeRecord();
+        this.kept = true;
+      },
       exec: ({ node, argv }) => cluster.driver.exec(node, argv),
       execInside: ({ node, argv }) => cluster.execInside(node, argv),
       spawn: ({ node, argv, group }) =>
@@ -232,9 +251,10 @@ export class Supervisor {
       companion: ({ method, args }) =>
         createObjectHandler(cluster.driver.companion ?? {})(method, args),
       fetchData: () =>
-        forEachNode(({ name }) =>
-          cluster.driver.fetchData?.(name, FILES.data(this.#config.dir, name)),
-        ),
+        forEachNode(async ({ name }) => {
+          await cluster.driver.signal(name, 'shutdown');
+          await cluster.driver.fetchData?.(name, FILES.data(this.#config.dir, name));
+        }),
       erase: ({ node }) => cluster.erase([node]),
       inject: ({ fault }) => this.#faults.inject(fault, caller),
       undo: ({ id }) => this.#faults.undo(id),

@@ -43,6 +43,8 @@ export interface ReplicaTargetOptions {
   readonly wire?: ValueEncoding;
   /** The directory for the replicas' traces (`n1.trace.jsonl`, …). Without it, tracing is disabled. */
   readonly traceDir?: string;
+  /** Whether the replicas reject the loopback clients of other users. */
+  readonly ownerOnly?: boolean;
   /** The log level: 1 logs state changes, and 2 logs every message. The default is 0. */
   readonly verbose?: 0 | 1 | 2;
 }
@@ -129,6 +131,7 @@ function replicaProgram(
   if (peers.length > 0) args.push('--peers', peers.join(','));
   args.push('--acceptors', start.initialMembers.map(nodeNumber).join(','));
   if (node.socket !== undefined) args.push('--socket', node.socket);
+  if (options.ownerOnly === true) args.push('--owner-only');
   if (start.bootstrap) args.push('--bootstrap');
   if (options.timeScale !== undefined) args.push('--time-scale', String(options.timeScale));
   if (options.wideArea === true)

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { createObjectHandler, Rpc } from '../../control/rpc.ts';
 import type { IptablesName } from '../../netns/site.ts';
 import { forward } from '../../proxy/forward.ts';
-import { makeTraversable, removeTree } from '../../state/data-directory.ts';
+import { isOwnDirectory, makeTraversable, removeTree } from '../../state/data-directory.ts';
 import { killGroups } from '../../watchdog.ts';
 import { type InboundLabel, readLabel, writeLabel } from '../label.ts';
 import { HostMachine } from './host-machine.ts';
@@ -18,12 +18,12 @@ import { HostMachine } from './host-machine.ts';
 const SILENT_TICKS = 6;
 const TICK_MS = 5_000;
 
-const [directory, iptables] = process.argv.slice(2) as [string, IptablesName?];
+const [directory, keptData, iptables] = process.argv.slice(2) as [string, string, IptablesName?];
 const upstreamSocket = `${directory}.up`;
 mkdirSync(directory, { mode: 0o700 });
 /** The data directories lie outside the private directory, so that programs that run as `nobody` can reach them. */
-const data = `${directory}.data`;
-makeTraversable(data);
+const data = keptData || `${directory}.data`;
+if (!keptData || !isOwnDirectory(data)) makeTraversable(data);
 /**
  * The invoking user's uid and gid when running under sudo. That user's sshd must be able to open the agent's socket.
  */
@@ -73,7 +73,7 @@ async function shutDown(): Promise<void> {
   await machine.destroy();
   await killGroups();
   rmSync(directory, { recursive: true, force: true });
-  removeTree(data);
+  if (!keptData) removeTree(data);
   rmSync(upstreamSocket, { force: true });
   process.exit(0);
 }

@@ -1,16 +1,19 @@
 /** A host's part of a cluster. It streams the logs to the controlling machine, and stands in for the other hosts. */
 import { once } from 'node:events';
-import { openSync, readSync } from 'node:fs';
+import { chmodSync, openSync, readSync, rmSync } from 'node:fs';
 import { open as openFile, readdir } from 'node:fs/promises';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { delimiter, join } from 'node:path';
 import { StringDecoder } from 'node:string_decoder';
 import type { NodeName } from '../../../base/operation.ts';
+import { waitUntil } from '../../../base/timers.ts';
 import type { Command, DriverEvent } from '../../driver.ts';
 import { Machine, type MachineOptions } from '../../local/machine.ts';
 import { NETNS } from '../../netns/addresses.ts';
 import { runBatch } from '../../netns/create-network.ts';
+import { isOpenedBy } from '../../local/socket-owner.ts';
 import { forward } from '../../proxy/forward.ts';
+import { removeTree } from '../../state/data-directory.ts';
 import { writeLabel } from '../label.ts';
 
 export type AgentEvent =
@@ -18,6 +21,7 @@ export type AgentEvent =
   | { readonly type: 'log'; readonly node: NodeName; readonly text: string };
 
 const POLL_INTERVAL_MS = 50;
+const NOBODY = 65_534;
 /** The maximum number of log bytes in one message. */
 const MAX_CHUNK_BYTES = 256 * 1024;
 
@@ -55,8 +59,33 @@ export class HostMachine extends Machine {
     return super.start(node, { ...program, env: { ...program.env, PATH } });
   }
 
-  listData(node: NodeName): Promise<string[]> {
-    return readdir(this.dataDir(node));
+  /** Waits for the exit of an earlier agent, whose nodes may still be writing to the data. */
+  async lockData(): Promise<void> {
+    const path = join(this.options.dataRoot, 'agent.sock');
+    const isFree = (): Promise<boolean> => {
+      const probe = connect(path);
+      return once(probe, 'connect').then(
+        () => !probe.destroy(),
+        () => true,
+      );
+    };
+    await waitUntil(isFree, { intervalMs: POLL_INTERVAL_MS });
+    rmSync(path, { force: true });
+    await once(createServer((probe) => probe.destroy()).listen(path), 'listening');
+    chmodSync(path, 0o600);
+  }
+
+  removeData(): void {
+    removeTree(this.options.dataRoot);
+  }
+
+  /** Lists one of a member's directories. Symbolic links are omitted, because they could lead to another user's files. */
+  async listData(node: NodeName, path: string): Promise<Record<'directories' | 'files', string[]>> {
+    const entries = await readdir(join(this.dataDir(node), path), { withFileTypes: true });
+    return {
+      directories: entries.filter((entry) => entry.isDirectory()).map(({ name }) => name),
+      files: entries.filter((entry) => entry.isFile()).map(({ name }) => name),
+    };
   }
 
   /** Returns a chunk of a member's file in base64, which is empty at the end of the file. */
@@ -75,16 +104,24 @@ export class HostMachine extends Machine {
       );
   }
 
-  /** Forwards connections to a port (0 picks a free one) to the controlling machine, labelled with `way`. */
-  async listen(host: string, port: number, way: string): Promise<number> {
+  /**
+   * Forwards connections to a port (0 picks a free one) to the controlling machine, labelled with `way`. If it
+   * `isPrivate`, only the users as which the nodes run may connect.
+   */
+  async listen(host: string, port: number, way: string, isPrivate: boolean): Promise<number> {
     const dial = (by: string | undefined): Socket => {
       const outgoing = connect(this.#upstream);
       writeLabel(outgoing, { way, by });
       return outgoing;
     };
-    const server = createServer({ noDelay: true }, (incoming) =>
-      forward(incoming, [() => dial(incoming.remoteAddress)]),
-    );
+    const users = [process.getuid?.() || NOBODY];
+    // No other user can reach the nodes' network namespaces.
+    const isOpen = !isPrivate || this.options.iptables !== undefined;
+    const server = createServer({ noDelay: true, allowHalfOpen: true }, async (incoming) => {
+      incoming.on('error', () => {});
+      const isAllowed = isOpen || (await isOpenedBy(incoming, users));
+      forward(incoming, isAllowed ? [() => dial(incoming.remoteAddress)] : []);
+    });
     await once(server.listen({ host, port }), 'listening');
     return (server.address() as AddressInfo).port;
   }
