@@ -80,7 +80,7 @@ export class FileLog implements StreamedLog {
   }
 
   /**
-   * Reads the log, truncates an incomplete last group and syncs the rest. For any other corruption, it changes no file and
+   * Reads the log, truncates an incomplete last group and makes the rest durable. For any other corruption, it changes no file and
    * throws a `CorruptFileError` with the offset.
    */
   async read(): ReturnType<StreamedLog['read']> {
@@ -91,8 +91,7 @@ export class FileLog implements StreamedLog {
     this.#file ??= await this.#openFile(path, false);
     const cutBytes = bytes - validBytes;
     if (cutBytes > 0) await changeFile(path, 'r+', (file) => file.truncate(validBytes));
-    // A process that was killed before its sync has left its last group only in the page cache.
-    else if (this.#syncsAtRecovery) await changeFile(path, 'r+');
+    if (this.#syncsAtRecovery) await rewriteGroup(path, content.lastOffset, validBytes);
     await syncDirectory(this.#dir);
     this.#end = validBytes;
     const records = {
@@ -176,6 +175,25 @@ export class FileLog implements StreamedLog {
 
   async close(): Promise<void> {
     await this.#file?.close();
+  }
+}
+
+/**
+ * A process that was killed before its sync has left its last group only in the page cache. After a failed sync, Linux even
+ * marks those pages clean, so that another sync would skip them. The first group was synced before the file got its name.
+ */
+async function rewriteGroup(path: string, start: number, end: number): Promise<void> {
+  const file = await openLogFile(path, false);
+  try {
+    const range = { start, end: end - 1, highWaterMark: COPY_BYTES };
+    let at = start;
+    for await (const bytes of start === 0 ? [] : createReadStream(path, range)) {
+      await file.write(bytes, at);
+      at += bytes.length;
+    }
+    await file.sync();
+  } finally {
+    await file.close();
   }
 }
 

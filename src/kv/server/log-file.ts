@@ -111,6 +111,8 @@ export interface LogContent {
   readonly last: number;
   /** The length of the valid prefix. Any remainder is an incomplete frame that must be truncated. */
   readonly validBytes: number;
+  /** The offset of the last frame of that prefix. */
+  readonly lastOffset: number;
   /** The offset and description of any corruption that a crash cannot explain. */
   readonly damage?: { readonly offset: number; readonly what: string };
 }
@@ -138,10 +140,12 @@ const WHOLE_LOG: LogWindow = {
 export function readLog(bytes: Buffer, window = WHOLE_LOG): LogContent {
   const records: Buffer[] = [];
   let { last, offset } = window;
+  let lastOffset = 0;
   const corruptLog = (description: string): LogContent => ({
     records,
     last,
     validBytes: offset,
+    lastOffset,
     damage: { offset, what: description },
   });
   while (offset < bytes.length) {
@@ -171,13 +175,14 @@ export function readLog(bytes: Buffer, window = WHOLE_LOG): LogContent {
       return corruptLog('a group is inconsistent with its header');
     for (const record of group) records.push(record);
     last = header.last;
+    lastOffset = offset;
     offset = end;
   }
   const lacksFirst = window.isFirst && offset === 0 && bytes.length > 0;
   const endsWithSlice = last === 0 && (records.length > 0 || window.followsRecords);
   if (window.isFinal && (lacksFirst || endsWithSlice))
     return corruptLog('the first group is incomplete');
-  return { records, last, validBytes: offset };
+  return { records, last, validBytes: offset, lastOffset };
 }
 
 interface Header {

@@ -14,6 +14,7 @@ export function* scanLog(path: string, windowBytes = WINDOW_BYTES): Generator<Lo
     const { size } = fstatSync(fd);
     let offset = 0;
     let last = 0;
+    let lastOffset = 0;
     let followsRecords = false;
     for (let length = windowBytes; ;) {
       const start = offset - (offset % SECTOR_BYTES);
@@ -29,7 +30,8 @@ export function* scanLog(path: string, windowBytes = WINDOW_BYTES): Generator<Lo
       const content = readLog(bytes, window);
       const validBytes = start + content.validBytes;
       const damage = content.damage && { ...content.damage, offset: validBytes };
-      yield { ...content, validBytes, ...(damage && { damage }) };
+      if (validBytes > offset) lastOffset = start + content.lastOffset;
+      yield { ...content, validBytes, lastOffset, ...(damage && { damage }) };
       if (isFinal || damage !== undefined) return;
       length = validBytes > offset ? windowBytes : 2 * length;
       offset = validBytes;

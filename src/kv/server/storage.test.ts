@@ -1,5 +1,14 @@
 import { readFileSync } from 'node:fs';
-import { mkdtemp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
+import {
+  mkdtemp,
+  readdir,
+  readFile,
+  rm,
+  stat,
+  truncate,
+  utimes,
+  writeFile,
+} from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -51,6 +60,15 @@ describe('the log', () => {
       last: 5,
       cutBytes: 0,
     });
+  });
+
+  test('writes its last group again, because a failed sync leaves it clean in the page cache', async () => {
+    await write(['a'], ['b']);
+    const before = await readFile(log());
+    await utimes(log(), 0, 0);
+    await read();
+    expect((await stat(log())).mtimeMs).toBeGreaterThan(0);
+    expect(await readFile(log())).toEqual(before);
   });
 
   test('loses only its last group when that group is truncated at any byte', async () => {
