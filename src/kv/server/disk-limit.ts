@@ -51,8 +51,8 @@ export class DiskLimit {
     const disk = await statfs(this.#dir).catch(() => undefined);
     this.#isChecking = false;
     if (disk === undefined || disk.blocks === 0) return;
-    const freeBytes = disk.bavail * disk.bsize;
-    const reserveBytes = Math.min(RESERVE_BYTES, MAX_RESERVE_SHARE * disk.blocks * disk.bsize);
+    const freeBytes = disk.bavail * disk.frsize;
+    const reserveBytes = Math.min(RESERVE_BYTES, MAX_RESERVE_SHARE * disk.blocks * disk.frsize);
     const spareBytes = freeBytes - reserveBytes - neededBytes;
     this.isExceeded = spareBytes < 0;
     this.isCritical = spareBytes < -reserveBytes / 2;
