@@ -242,7 +242,6 @@ describe('hermes cluster', () => {
       [['join', '--node', 'n1'], /n1 is already a member/],
       [['leave', 'n9'], /unknown node n9/],
       [['replace', 'n9'], /unknown node n9/],
-      [['reset', 'n1'], /nothing to repair/],
       [['reset'], /it serves 0 keys, and all of its data will be moved aside.*\n.*--yes/],
     ];
     for (const [words, message] of wrong) {

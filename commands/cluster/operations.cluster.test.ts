@@ -64,7 +64,7 @@ const TABLE: readonly Row[] = [
   { command: 'replace n4', serves: 'n6', views: /^0 .*{n1 n2 n5 n6}/, log: /^0 .*{n1 n5 n6}/ },
   {
     command: 'reset n1',
-    views: /^254 .*nothing to repair/s,
+    views: /^0 ✔ n1 can vote/,
     log: /^254 .*cannot restore the vote.*cluster replace n1/s,
   },
   { command: 'kill n2', static: /^0 .*n1 will reject all requests until 2 of n1 n2 n3/s },

@@ -2,15 +2,15 @@ import { ChangeCommand } from '../../src/cli/cluster/change-command.ts';
 import { Args, Flags } from '../../src/cli/oclif.ts';
 
 export default class ClusterResetCommand extends ChangeCommand {
-  static override summary = 'repair a node that lost its disk, or restart the cluster empty';
+  static override summary = 'restart the cluster empty, or check the vote of a node';
   static override description =
-    'With a node, restores the right to vote on views, which the node lost with its disk. The node must have rejoined first. Without a node, stops all nodes and starts a new cluster with an EMPTY store, after moving the old data aside. Use this when every member has lost its data (LOST), or a majority of the initial members have lost their disks. Asks for confirmation unless --yes is given.';
+    'Stops all nodes and starts a new cluster with an EMPTY store, after moving the old data aside. Asks for confirmation unless --yes is given. With a node, only checks that it votes on views. A node that lost its disk does so again once it has rejoined.';
   static override examples = [
-    '<%= config.bin %> cluster reset n2',
     '<%= config.bin %> cluster reset --yes',
+    '<%= config.bin %> cluster reset n2',
   ];
   static override args = {
-    node: Args.string({ description: 'the node to repair (default: reset the whole cluster)' }),
+    node: Args.string({ description: 'the node to check (default: reset the whole cluster)' }),
   };
   static override flags = {
     name: Flags.string({ summary: 'cluster name', default: 'default' }),

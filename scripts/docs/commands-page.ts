@@ -38,7 +38,7 @@ const PAGES: Readonly<Record<string, string>> = {
   'cluster:join': '../store/replica.md#changing-the-membership',
   'cluster:kill': '../store/replica.md#fault-tolerance',
   'cluster:pause': '../store/replica.md#fault-tolerance',
-  'cluster:reset': '../store/replica.md#changing-the-membership',
+  'cluster:reset': '../store/replica.md#forced-recovery',
   'cluster:restart': '../store/replica.md#fault-tolerance',
   'cluster:up': '../store/cluster.md',
   fuzz: 'runs.md',

@@ -44,6 +44,7 @@ const COUNTER_LABELS: Readonly<Record<string, string>> = {
   bytesDropped: 'unsynced bytes dropped',
   entriesDropped: 'directory entries dropped',
   bytesDamaged: 'bytes damaged',
+  recordsLost: 'records lost',
   delayedMs: 'ms of delay',
   died: 'crashed',
   killed: 'killed',

@@ -22,7 +22,10 @@ export function explainLostState(
 ): { readonly problem: string; readonly remedy: string } {
   const reset = `to restart with an empty store: hermes cluster reset${flag}`;
   if (protocol === undefined || protocol.survives.rejoinsEmpty)
-    return { problem: 'no node has the data any longer', remedy: reset };
+    return {
+      problem: 'no member has the data any longer',
+      remedy: `hermes cluster logs${flag} says how to recover an older copy; ${reset}`,
+    };
   const problem = `${node} lost its disk and takes no part any longer`;
   return protocol.members === undefined
     ? { problem, remedy: `it cannot be replaced; ${reset}` }

@@ -1,9 +1,8 @@
 /**
  * Implements `hermes cluster reset`, which recovers from failures that a view change cannot repair.
  *
- * Resetting a node lets an acceptor vote again after it has lost its disk, and with it its Paxos promises. Resetting
- * the cluster restarts it without data, after all members have lost their memory or a majority of acceptors have lost
- * their disks.
+ * Resetting the cluster restarts it without data, after all members have lost their memory or a majority of acceptors
+ * have lost their disks. Resetting a node only checks its vote, which an acceptor regains by rejoining.
  */
 import { mkdirSync } from 'node:fs';
 import { duration, plural } from '../../base/format.ts';
@@ -140,7 +139,7 @@ export async function resetCluster(
   });
 }
 
-/** Restores the voting rights of an acceptor that lost its disk. */
+/** Confirms that an acceptor which lost its disk votes again, as it does once it has rejoined. */
 export async function resetNode(
   cluster: string,
   name: NodeName,
@@ -165,25 +164,15 @@ export async function resetNode(
           : `See its log: hermes cluster logs ${name}${nameFlag(cluster)}`,
       );
     }
-    if (status.vote === 'yes')
-      throw new UserError(
-        `${name} can still vote, so there is nothing to repair.`,
-        `To restart the whole cluster with an empty store: hermes cluster reset${nameFlag(cluster)}`,
-      );
-    onPhase("restoring the node's voting rights");
+    onPhase("checking the node's voting rights");
     await target.members.mend(node, signal).catch((error: Error) => {
       throw new UserError(
-        `cannot restore the voting rights of ${name}: ${error.message}.`,
+        `${name} cannot vote yet: ${error.message}.`,
         `List the voters with: hermes cluster status${nameFlag(cluster)}`,
       );
     });
     const ms = Math.round(performance.now() - startedAt);
-    const lines = [
-      `✔ ${name} can vote again   ${duration(ms)}`,
-      '  its earlier promises were lost with its disk; this is safe because they all predate the view in which it rejoined',
-      '  it is not safe if its data directory was copied from another node or restored from a backup; in that case, reset the whole cluster',
-    ];
-    return { nodes: [name], ms, lines };
+    return { nodes: [name], ms, lines: [`✔ ${name} can vote   ${duration(ms)}`] };
   });
 }
 

@@ -100,11 +100,11 @@ test('shows the view, the voters, and nodes that are copying data, cannot vote o
   );
   expect(text.slice(-2)).toEqual([
     '  n4 is copying the data  ██████░░░░░░░░░░░░░░░░░░ 25 %  25,000 of 100,000 keys',
-    '  n2 lost its disk and cannot vote; to repair it: hermes cluster reset n2 --name big',
+    '  n2 lost its log and cannot vote until it has rejoined',
   ]);
   const lost = formatStatus({ ...one, faults: [], nodes: [{ ...n1, state: 'lost' }] });
   expect(lost).toContain(
-    'no node has the data any longer; to restart with an empty store: hermes cluster reset --name big',
+    'no member has the data any longer; hermes cluster logs --name big says how to recover an older copy; to restart with an empty store: hermes cluster reset --name big',
   );
 });
 

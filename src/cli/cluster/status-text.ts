@@ -69,11 +69,7 @@ function formatNotes({ nodes, name, protocol }: ClusterReport): string[] {
     return text === '' ? [] : [`  ${node} is copying the data  ${text}`];
   });
   const nonVoting = nodes.flatMap(({ name: node, status }) =>
-    status?.vote === 'lost'
-      ? [
-          `  ${node} lost its disk and cannot vote; to repair it: hermes cluster reset ${node}${flag}`,
-        ]
-      : [],
+    status?.vote === 'lost' ? [`  ${node} lost its log and cannot vote until it has rejoined`] : [],
   );
   const lost = nodes
     .filter(({ state }) => state === 'lost')

@@ -23,7 +23,7 @@ export interface Hello {
 export const NONCE_BYTES = 16;
 export const PROOF_BYTES = 32;
 
-/** A nonce begins with this to announce that the sender's handshake has an INTRO. A peer without it is rejected. */
+/** The build fb6e737 rejects a peer whose nonce does not begin with this. */
 export const INTRO_MARK: Uint8Array = Uint8Array.from('intro1', (char) => char.charCodeAt(0));
 
 /** The version of the link protocol. Peers with a different version are rejected. */

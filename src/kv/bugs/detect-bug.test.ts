@@ -39,7 +39,7 @@ const { bugs } = hermes;
 test('every bug is detected by at least one method, by a dedicated script or by the liveness test', async () => {
   const examples = await findBugExamples(listBugs());
   const liveness = readFileSync(new URL('../sim/liveness.test.ts', import.meta.url), 'utf8');
-  for (const { id } of bugs.filter(({ name }) => !liveness.includes(`['${name}',`))) {
+  for (const { id } of bugs.filter(({ name }) => !liveness.includes(`['${name}'`))) {
     const found = DETECTION_METHODS.filter((world) => getDetection(id, world) !== undefined);
     expect([...found, ...(examples[id] ?? [])], id).not.toEqual([]);
   }

@@ -292,6 +292,8 @@ export class Machines {
     const identity = abstraction.nodeIdentity?.(state) ?? `${timers.join()} ${latin1(saved)}`;
     // A model with `fastDisks` has no restarts, so the disk's contents are not part of the state's identity.
     const diskAffectsState = sink.disk !== undefined && this.model.fastDisks !== true;
+    // A `set` network delivers a message any number of times, and its retransmissions would accumulate before a sync.
+    if (this.model.network === 'set') sink.disk?.dropRepeatedEffects(canonicalKey);
     const disk = diskAffectsState ? ` ${canonicalKey(sink.disk?.contents)}` : '';
     const { node, incarnation } = sink;
     return this.#localIds.of(`${node}/${incarnation}${disk} ${identity}`, () => ({

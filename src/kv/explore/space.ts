@@ -4,7 +4,6 @@
  * A state consists of one endpoint per node, the ghost state and the environment. Transitions of each component are
  * memoized, so most steps are table lookups.
  */
-import type { NodeRef } from '../../base/operation.ts';
 import { Ghosts } from './ghosts.ts';
 import { Interner } from './interner.ts';
 import { checkRead } from './linearizable-path.ts';
@@ -286,7 +285,7 @@ export class Space {
     if (crashedNode !== undefined) return { name: 'crash', message: crashedNode.crash as string };
     const ghost = this.ghosts.all[part[this.#nodes] as number]!;
     const nodes = locals.map(({ state }) => state);
-    const violation = this.#invariants(nodes, [], ghost.ghost, ({ id }) =>
+    const violation = this.#invariants(nodes, [], ghost.ghost, (id) =>
       locals[id]?.disk?.syncedRecords(),
     );
     if (violation !== undefined || !this.model.linearizable) return violation;
@@ -334,7 +333,7 @@ export class Space {
     nodes: readonly unknown[],
     messages: readonly unknown[],
     ghost: unknown,
-    findSyncedLog: (ref: NodeRef) => readonly unknown[] | undefined = () => undefined,
+    findSyncedLog: (node: number) => readonly unknown[] | undefined = () => undefined,
   ): Violation | undefined {
     const trueUs = (_: number, us: number): number => us;
     const world = { nodes, messages, ghost, atUs: 0, trueUs, findSyncedLog };

@@ -1,19 +1,32 @@
 /**
  * The records with which a view-based replica survives a crash. A replica syncs its changes before it reveals them, so a
- * restart from its log is equivalent to a pause. The rules P-1 to P-11 are in docs/store/durability.md.
+ * restart from its log is equivalent to a pause. The rules P-1 to P-16 are in docs/store/durability.md.
  */
 import { type Reader, Writer } from '../../base/bytes.ts';
 import { copyBytes } from '../../base/memory.ts';
 import type { Bytes } from '../../base/operation.ts';
-import { BOOL, UINT, list, struct } from '../codec/codecs.ts';
+import { BOOL, UINT, list, oneOf, struct } from '../codec/codecs.ts';
 import { readWhole } from '../codec/compound.ts';
 import type { Config, Effects } from './machine.ts';
 import type { FaultModel, LogSizes, ProtocolOption, RecordCodec } from './protocol.ts';
 
+/** What a log says about its own data. */
+export interface LogStatus {
+  /** The latest epoch in which the log held every completed update (P-12), or 0 if it records none. */
+  readonly epoch: number;
+  /** A `damaged` log lacks a committed update (P-13), and a `conflicting` one has one that the cluster lacks (P-15). */
+  readonly condition: 'intact' | 'damaged' | 'conflicting';
+}
+
+const STATUS = struct<LogStatus>({
+  epoch: UINT,
+  condition: oneOf('intact', 'damaged', 'conflicting'),
+});
+
 /** An `owner` is an incarnation that has used the log. `entries` are atomic, and the data path defines their format. */
 export type DataRecord =
   | { readonly kind: 'owner'; readonly inc: number }
-  | { readonly kind: 'entries'; readonly bytes: Bytes };
+  | { readonly kind: 'entries'; readonly bytes: Bytes; readonly status?: LogStatus };
 
 const CHECKPOINT_BYTES = 32 * 1024 * 1024;
 /** The estimated size of a record apart from its entries. It also accounts for the records of the membership service. */
@@ -44,8 +57,9 @@ export function defineLogOptions(
 export class DataLog {
   /** Whether changes are logged. It is false in memory, and during recovery. */
   isEnabled = false;
-  /** The earlier owners of the log, which this incarnation may succeed until it installs a view (P-5). */
+  /** The earlier owners of the log, which this incarnation may succeed until its own data is complete (P-5). */
   offers: number[] = [];
+  status: LogStatus = { epoch: 0, condition: 'intact' };
   /** The position of the record that makes this incarnation an owner. */
   ownerLsn = 0;
   /** The position of the latest change. */
@@ -62,6 +76,26 @@ export class DataLog {
   slowUntilUs = 0;
   readonly #entries = new Writer(32);
   #hasChanges = false;
+  #hasNewStatus = false;
+
+  get hasChanges(): boolean {
+    return this.#hasChanges;
+  }
+
+  /** The status shares a record with the next entries, so that no damage can separate them. */
+  setStatus(status: LogStatus): void {
+    if (!this.isEnabled) return;
+    this.status = status;
+    this.#hasChanges = this.#hasNewStatus = true;
+  }
+
+  /** Records that the node holds every update that has completed in this epoch or before. */
+  markComplete(epoch: number): void {
+    // P-9: a node that is not durable keeps the log of an earlier incarnation until it has its own copy.
+    if (!this.isEnabled && this.offers.length > 0) this.isObsolete = true;
+    this.offers = [];
+    this.setStatus({ epoch, condition: 'intact' });
+  }
 
   /** Returns the buffer for an entry that the next `commit` appends. */
   beginChange(): Writer {
@@ -82,14 +116,15 @@ export class DataLog {
 
   #append(out: Effects<never, DataRecord>): void {
     const { buffer, length } = this.#entries;
-    this.lsn = out.append({ kind: 'entries', bytes: copyBytes(buffer, 0, length) });
+    const record = { kind: 'entries', bytes: copyBytes(buffer, 0, length) } as const;
+    this.lsn = out.append(this.#hasNewStatus ? { ...record, status: this.status } : record);
     this.bytes += length;
     this.dropEntries();
   }
 
   dropEntries(): void {
     this.#entries.reset();
-    this.#hasChanges = false;
+    this.#hasChanges = this.#hasNewStatus = false;
   }
 
   /** Enables the log, and makes the incarnation one of its owners. */
@@ -135,6 +170,7 @@ function getMaxLogBytes(dataBytes: number, { options }: Config): number {
 const STATE = struct({
   isEnabled: BOOL,
   offers: list(UINT),
+  status: STATUS,
   ownerLsn: UINT,
   lsn: UINT,
   durableLsn: UINT,
@@ -151,25 +187,30 @@ export function isDataRecord(record: unknown): record is DataRecord {
 /** These tags differ from the Boolean with which a record of the membership service begins. */
 const OWNER = 2;
 const ENTRIES = 3;
+const ENTRIES_WITH_STATUS = 4;
 
 /** Extends the records of a membership service, which keep their format, with those of the data path. */
 export function withDataRecords<R>(others: RecordCodec<R>): RecordCodec<R | DataRecord> {
   return {
     encode(record, w) {
       if (!isDataRecord(record)) return others.encode(record, w);
-      w.u8(record.kind === 'owner' ? OWNER : ENTRIES);
-      if (record.kind === 'owner') w.uint(record.inc);
-      else w.bytes(record.bytes);
+      if (record.kind === 'owner') {
+        w.u8(OWNER);
+        return w.uint(record.inc);
+      }
+      w.u8(record.status === undefined ? ENTRIES : ENTRIES_WITH_STATUS);
+      w.bytes(record.bytes);
+      if (record.status !== undefined) STATUS.write(w, record.status);
     },
     decode(r) {
       const tag = r.buffer[r.at];
-      if (tag !== OWNER && tag !== ENTRIES) return others.decode(r);
+      if (tag !== OWNER && tag !== ENTRIES && tag !== ENTRIES_WITH_STATUS) return others.decode(r);
       r.u8();
-      return readWhole<DataRecord>(r, () =>
-        tag === OWNER
-          ? { kind: 'owner', inc: r.uint() }
-          : { kind: 'entries', bytes: r.copiedBytes() },
-      );
+      return readWhole<DataRecord>(r, () => {
+        if (tag === OWNER) return { kind: 'owner', inc: r.uint() };
+        const record = { kind: 'entries', bytes: r.copiedBytes() } as const;
+        return tag === ENTRIES ? record : { ...record, status: STATUS.read(r) };
+      });
     },
   };
 }

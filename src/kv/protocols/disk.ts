@@ -37,6 +37,7 @@ export class Disk<E> {
   /** The position up to which the log survives a power loss, if that is below `durableLsn`. */
   #syncedLsn: number | undefined;
   #log: Entry[] = [];
+  #backup: readonly Entry[] | undefined;
   #deferred: Deferred<E>[] = [];
   #compaction: Compaction | undefined;
   /** The records of the first `entryCount` entries, which are durable. */
@@ -118,8 +119,9 @@ export class Disk<E> {
     this.#syncedLsn = undefined;
   }
 
-  /** Makes all appended records durable. */
+  /** Makes all appended records durable, and abandons a compaction, because the state that it reads is about to end. */
   syncAll(): void {
+    this.#compaction = undefined;
     this.syncingLsn = this.lsn;
     this.finishSync();
   }
@@ -138,6 +140,31 @@ export class Disk<E> {
     this.#replaceLog(this.#log.filter((entry) => entry.lsn <= this.durableLsn));
     this.lsn = this.durableLsn;
     this.syncingLsn = this.durableLsn;
+  }
+
+  /** Takes a backup of the durable records. */
+  backUp(): void {
+    this.#backup = this.#log.filter(({ lsn }) => lsn <= this.durableLsn);
+  }
+
+  /** Replaces the log of a stopped node with the backup. Returns the number of entries that differ. */
+  restore(): number {
+    const backup = this.#backup ?? this.#log;
+    const kept = new Set(backup);
+    const lostCount = this.#log.filter((entry) => !kept.has(entry)).length;
+    this.#replaceLog([...backup]);
+    return lostCount;
+  }
+
+  /**
+   * Removes a percentage of the entries from the end of a stopped node's log, and returns their number. The first entry
+   * remains, because a real log without it is rejected.
+   */
+  truncate(percent: number): number {
+    const { length } = this.#log;
+    const lostCount = Math.max(0, Math.min(Math.ceil((length * percent) / 100), length - 1));
+    this.#replaceLog(this.#log.slice(0, length - lostCount));
+    return lostCount;
   }
 
   /** Simulates replacing the disk with an empty one. */
@@ -167,6 +194,12 @@ export class Disk<E> {
       else synced.records.push(entry.record);
     }
     return synced.records;
+  }
+
+  /** Keeps only the first of the deferred effects that have the same key. */
+  dropRepeatedEffects(getKey: (effect: E) => string): void {
+    const groups = Map.groupBy(this.#deferred, ({ effect }) => getKey(effect));
+    this.#deferred = Array.from(groups.values(), ([first]) => first as Deferred<E>);
   }
 
   /** Returns an independent copy, so that the explorer can branch. */

@@ -5,6 +5,8 @@ import type { DataLog } from './data-log.ts';
 import type { Config, Effects } from './machine.ts';
 import { type MembershipHints, type View, DATA_LOST_MESSAGE } from './membership.ts';
 import { failure } from './results.ts';
+import type { RangeDigests } from './transfer/range-digests.ts';
+import type { Recovery, Transfer } from './transfer/state.ts';
 
 /** The part of a data path that the membership service interacts with. `out` and `nowUs` belong to the current step. */
 export interface DataPath {
@@ -14,7 +16,13 @@ export interface DataPath {
   /** Whether the membership service has reported that every copy of the data is lost. */
   lost: boolean;
   readonly log: DataLog;
-  readonly counters: { dropped: number };
+  /** The state transfer that this node receives. */
+  transfer: Transfer | undefined;
+  /** Set while this node is an heir that reconciles its log, and so has not installed its view. */
+  recovery: Recovery | undefined;
+  /** The digests of a large table, while a state transfer needs them. They are not part of the saved state. */
+  digests: RangeDigests | undefined;
+  readonly counters: { dropped: number; chunks: number; chunksReceived: number };
   nowUs: number;
   out: Effects<never, never>;
   hints: MembershipHints;
@@ -29,8 +37,9 @@ export const NO_HINTS: MembershipHints = { behind() {}, caughtUp() {} };
 export const EXPIRED = failure('EXPIRED', 'the deadline passed before it was served');
 
 /** Returns the error for a request that the node cannot serve. */
-export function unavailableErrorFor(position: ViewPosition, lost: boolean): Result {
+export function unavailableErrorFor({ lost, recovery }: DataPath, position: ViewPosition): Result {
   if (lost) return failure('LOST', DATA_LOST_MESSAGE);
+  if (recovery !== undefined) return failure('NOTSERVING', 'this node is recovering');
   if (position === undefined) return failure('NOTMEMBER', 'this node is in no view');
   if (!position.full) return failure('NOTSERVING', 'this node is joining');
   return failure('NOTSERVING', 'this node has no lease');

@@ -49,6 +49,8 @@ export interface Config<T extends Timing = Timing> {
   readonly options: Readonly<Record<string, boolean | number>>;
   /** The selected mode (`--mode`). The default is the protocol's first mode. */
   readonly mode?: string;
+  /** The incarnation, if any, that makes its log the data of a new cluster of the configured acceptors (P-16). */
+  readonly forcedIncarnation?: number;
   /** The names of the injected bugs. */
   readonly bugs: ReadonlySet<string>;
   /** The application state machine for log-based protocols (`rsm/`). The default is the key-value store. */
@@ -133,7 +135,7 @@ export interface Effects<M, R> {
   /**
    * Writes a redundant *fuzzy* checkpoint, which consists of the slices and then `records`. The host reads the slices between
    * later steps until one is undefined, and replaces the log only when the records of those steps are durable. It stops reading
-   * after a call of `checkpoint`. A host that omits this method or returns false needs such a call instead.
+   * after a call of `checkpoint` or `reborn`. A host that omits this method or returns false needs such a call instead.
    */
   compact?(readSlice: (maxBytes: number) => R | undefined, records: readonly R[]): boolean;
   /** Asks the host to test its disk, and to submit `Protocol.healthyDiskCommand` if that succeeds. */
@@ -227,11 +229,10 @@ export interface GlobalState<S, M, G> {
   readonly atUs: number;
   /** Returns the true time in µs at which the clock of `node` reads `us`, or the current time if that has passed. */
   trueUs(node: NodeId, us: number): number;
-  /**
-   * Returns the synced records on the disk of an incarnation, whether or not it is running, unless that disk was destroyed.
-   * The array may be extended in place. Scripts omit this method.
-   */
-  findSyncedLog?(ref: NodeRef): readonly unknown[] | undefined;
+  /** Returns the synced records on the disk of a node, even a stopped one. The array may be extended in place. Scripts omit this. */
+  findSyncedLog?(node: NodeId): readonly unknown[] | undefined;
+  /** Returns the latest incarnation of a node after which its disk was damaged or replaced, or 0. */
+  findDamagedIncarnation?(node: NodeId): number;
   /**
    * The nodes and keys that changed since the last successful invariant check. If set, `messages` holds only the
    * messages sent since then. If unset, the whole state is checked.

@@ -26,6 +26,8 @@ export interface View {
   readonly maxInc: Readonly<Record<NodeId, number>>;
   /** The ids outside the view that were running and had not left, and so still count as replicas (V-3). It is never empty. */
   readonly evicted?: readonly NodeId[];
+  /** For each id, the last epoch that included its most recently removed incarnation, if that is known (P-14). */
+  readonly lastEpoch?: Readonly<Record<NodeId, number>>;
 }
 
 /** The notifications that the membership service sends to the data path. */
@@ -109,9 +111,13 @@ export interface Boot<R> {
   readonly records: readonly R[];
 }
 
-/** The error message of every node once all copies of the data are lost. */
+/** The steps of a forced recovery (P-16). */
+export const FORCED_RECOVERY =
+  'start its replica with --force-new-cluster and a new --cluster name, and the others with that name, --bootstrap and new directories';
+
+/** The error message of every node once no full member has the data. */
 export const DATA_LOST_MESSAGE =
-  'every full member has lost its data; to start with an empty store, run hermes cluster reset or, for replicas that you started manually, stop all and start them with --bootstrap, empty data directories and a new --cluster name';
+  'every full member has lost its data, but other directories may still hold it: the log of each replica says how to recover with --force-new-cluster. hermes cluster reset starts with an empty store instead';
 
 /** The prefix of all membership timer names. */
 export const MEMBERSHIP_TIMER = 'membership ';

@@ -19,17 +19,22 @@ export type CodecsByKind<M extends Tagged> = { readonly [K in M['kind']]: Conten
 export const FIRST_FRAME = 16;
 
 /**
- * Builds a message codec from the format of each kind of message. Frame types are numbered consecutively from `first`.
+ * Builds a message codec from the format of each kind of message. Frame types are numbered consecutively from `first`,
+ * apart from those that are `retired`, in ascending order.
  */
 export function messageCodec<M extends Tagged>(
   codecs: CodecsByKind<M>,
   first = FIRST_FRAME,
+  retired: readonly number[] = [],
 ): MessageCodec<M> {
   const { kinds, write, read } = byKind<M>(codecs);
+  const names = [...kinds];
+  for (const frame of retired) names.splice(frame - first, 0, 'unused');
+  const offsets = kinds.map((kind) => names.indexOf(kind));
   return {
-    kinds,
-    encode: (m, w) => first + write(w, m),
-    decode: (frame, r) => readWhole(r, () => read(r, frame - first)),
+    kinds: names,
+    encode: (m, w) => first + (offsets[write(w, m)] as number),
+    decode: (frame, r) => readWhole(r, () => read(r, offsets.indexOf(frame - first))),
   };
 }
 

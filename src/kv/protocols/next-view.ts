@@ -26,7 +26,16 @@ export function nextView(
   }
   const members = listMemberIds({ full, shadow });
   const evicted = replicas.filter((id) => !members.includes(id));
-  return { epoch, full, shadow, gen, maxInc, ...(evicted.length > 0 && { evicted }) };
+  const { lastEpoch } = before;
+  return {
+    epoch,
+    full,
+    shadow,
+    gen,
+    maxInc,
+    ...(evicted.length > 0 && { evicted }),
+    ...(lastEpoch && { lastEpoch }),
+  };
 }
 
 /** Builds the view of a sweep, in which the members of a view without shadows all start a new generation. */

@@ -10,7 +10,7 @@ import type { Mode } from '../../base/mode.ts';
 import type { NodeId, OpName } from '../../base/operation.ts';
 import type { BugInfo } from './bug-info.ts';
 import type { InPlaceInputs, InPlaceReads } from './in-place.ts';
-import type { ListedTable } from './listing.ts';
+import type { ListedTable } from './listed-table.ts';
 import type { Config, Machine, ProtocolEvent, Timing } from './machine.ts';
 import type { Abstraction, Models } from './model/model.ts';
 import type { ScriptDialect } from './script/script-dialect.ts';
@@ -22,6 +22,8 @@ export interface MessageCodec<M> {
   readonly kinds: readonly string[];
   /** Writes the payload and returns the frame kind. */
   encode(message: M, w: Writer): number;
+  /** Does the same for a replica of the previous release, if its format differs. Returns undefined to drop the message. */
+  encodeForPrevious?(message: M, w: Writer): number | undefined;
   /**
    * Decodes a message, copying any bytes that it retains. Returns undefined for an invalid message, in which case the
    * host closes the connection.
@@ -61,7 +63,7 @@ export interface FaultModel {
    * may crash at once, and the cluster recovers when a majority restarts with its disks.
    */
   readonly data: 'memory' | 'disk';
-  /** Set if a node that the others have removed discards its data, and must copy it again to rejoin. */
+  /** Set if a node that the others have removed rejoins as a shadow, and discards its data unless that is on disk. */
   readonly rejoinsEmpty?: true;
   /**
    * The protocol's clock assumptions. With `leases`, clocks may drift and jump only within the bounds that leases
@@ -169,6 +171,10 @@ export interface Protocol<S = any, M = any, R = any, A = any, G = any> {
   readonly dataFormat?: number;
   /** The admin command that reports a successful `Effects.probeDisk`. A host that can probe sets the option `probesDisk`. */
   readonly healthyDiskCommand?: A;
+  /** Whether the state machine supports `Config.forcedIncarnation`, and repairs a damaged log from its peers. */
+  readonly repairsLogs?: true;
+  /** The admin command that prepares for a graceful stop. It completes when the others no longer wait for this node. */
+  readonly stopCommand?: A;
   /** The membership commands, or undefined if membership is static. */
   readonly members?: MembershipCommands;
   /** Inspects a state that has just booted. A protocol whose `init` rejects a log of other members omits this. */

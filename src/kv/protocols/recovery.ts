@@ -3,7 +3,7 @@ import { Reader, Writer } from '../../base/bytes.ts';
 import type { Bytes, Key } from '../../base/operation.ts';
 import { type DataRecord, isDataRecord } from './data-log.ts';
 import type { DataPath } from './in-view.ts';
-import type { ListedTable } from './listing.ts';
+import type { ListedTable } from './listed-table.ts';
 import type { Effects } from './machine.ts';
 
 /**
@@ -37,11 +37,12 @@ export function redoRecord<C extends DataPath>(
   storage.redo(core, r);
   if (!r.done()) throw new Error('The log contains an invalid entry');
   core.log.bytes += record.bytes.length;
+  if (record.status !== undefined) core.log.status = record.status;
 }
 
 /**
  * P-8: restores the state in the log, and returns the records of the membership service. A node that is not durable only
- * learns the owners, so that it keeps their data on disk until it installs a view.
+ * learns the owners, so that it keeps their data on disk until it has a copy.
  */
 export function recover<C extends DataPath, R>(
   storage: DataStorage<C>,
@@ -57,11 +58,6 @@ export function recover<C extends DataPath, R>(
   // The membership service would otherwise compact the log to its own last record.
   const kept = log.offers.length > 0 ? others.slice(-1) : others;
   log.offers = log.offers.filter((inc) => inc < self.inc);
-  // Only a repeated incarnation number leaves data without an earlier owner.
-  if (log.offers.length === 0 && log.bytes > 0) {
-    storage.discard(core);
-    log.isObsolete = true;
-  }
   return kept;
 }
 
@@ -75,7 +71,7 @@ function listState<C extends DataPath, R>(
   storage.writeState(core, w);
   const owners = [...core.log.offers, core.self.inc];
   return [
-    toRecord(w.view()),
+    { kind: 'entries', bytes: w.view(), status: core.log.status },
     ...owners.map((inc): DataRecord => ({ kind: 'owner', inc })),
     ...others,
   ];
@@ -85,7 +81,7 @@ function toRecord(bytes: Bytes): DataRecord {
   return { kind: 'entries', bytes };
 }
 
-/** P-9: replaces a log whose data the replica has discarded. */
+/** Replaces a log whose data the replica has discarded. */
 export function resetLog<C extends DataPath, R>(
   storage: DataStorage<C>,
   core: C,

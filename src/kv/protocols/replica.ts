@@ -4,20 +4,10 @@
  * to one log, so this module writes its checkpoints.
  */
 import { Reader, Writer } from '../../base/bytes.ts';
-import type { Command, NodeRef } from '../../base/operation.ts';
 import { DataLog, type DataRecord } from './data-log.ts';
-import type { DataPath, ViewPosition } from './in-view.ts';
-import type {
-  InvariantTriggers,
-  Config,
-  Effects,
-  Ghost,
-  Input,
-  Invariant,
-  Machine,
-  MachineBoot,
-  TimerId,
-} from './machine.ts';
+import type { DataPathDefinition, Tagged } from './data-path.ts';
+import type { DataPath } from './in-view.ts';
+import type { Config, Effects, Input, Machine, MachineBoot } from './machine.ts';
 import {
   MEMBERSHIP_TIMER,
   type Membership,
@@ -26,13 +16,14 @@ import {
   type MembershipStatus,
   type View,
   type ViewPort,
-  includesRef,
-  isMember,
 } from './membership.ts';
-import { type DataStorage, recover, resetLog, writeCheckpoint } from './recovery.ts';
+import { recover, resetLog, writeCheckpoint } from './recovery.ts';
 import type { MachineStatus } from './status.ts';
-
-type Tagged = { readonly kind: string };
+import { onTransferMessage, onTransferTimer } from './transfer/dispatch.ts';
+import { isTransferMessage } from './transfer/messages.ts';
+import { TRANSFER_TIMER } from './transfer/receiver.ts';
+import { loadTransfer, saveTransfer } from './transfer/save.ts';
+import { createPort, createTransferRules } from './view-port.ts';
 
 /** The state of a replica, which consists of the data path's state `C` and the membership service's state `S`. */
 export interface Replica<C, S> {
@@ -43,60 +34,6 @@ export interface Replica<C, S> {
   readonly ignoresIncarnations: boolean;
 }
 
-/**
- * The interface of a data path.
- * @typeParam C Its state.
- * @typeParam M Its messages.
- * @typeParam G Its ghost state.
- */
-export interface DataPathDefinition<C extends DataPath, M extends Tagged, G> {
-  /** Creates a node that has no keys and is not in a view. */
-  create(config: Config, incarnation: number): C;
-  /**
-   * An optional hook that runs at boot, before the membership service starts. `former` is the previous incarnation's
-   * state if the process was not restarted.
-   */
-  begin?(core: C, former: C | undefined): void;
-  handles(message: Tagged): message is M;
-  request(
-    core: C,
-    id: number,
-    command: Command,
-    deadlineUs: number,
-    pipeline?: readonly Command[],
-  ): void;
-  message(core: C, from: NodeRef, message: M): void;
-  timer(core: C, timer: TimerId): void;
-  gone(core: C, id: number): void;
-  /**
-   * Completes deferred work, such as serving unblocked requests. It runs at the end of every step, including membership
-   * steps.
-   */
-  settle(core: C, input?: Input<unknown, unknown>): void;
-  getPosition(core: C): ViewPosition;
-  /** Installs a newer view that includes this node. */
-  install(core: C, view: View): void;
-  /** Fails all pending requests and discards all data after this node has been removed. */
-  stop(core: C): void;
-  /** Reports whether the node may serve requests. */
-  serves(core: C, nowUs: number): boolean;
-  /** Present if the data path can free its deleted keys by sweeps. See `SweepPort`. */
-  readonly sweeps?: {
-    isEnabled(core: C): boolean;
-    isDue(core: C, ageUs: number): boolean;
-    hold(core: C): void;
-    /** Returns true after the step in which the node has drained. */
-    checkDrained(core: C): boolean;
-  };
-  readonly storage: DataStorage<C>;
-  status(core: C): Pick<MachineStatus, 'role' | 'keys' | 'counters'> & Partial<MachineStatus>;
-  save(core: C, w: Writer): void;
-  load(r: Reader, config: Config, log: DataLog): C;
-  readonly ghost: Ghost<G>;
-  readonly invariants: Readonly<Record<string, Invariant<{ readonly core: C }, Tagged, G>>>;
-  readonly concerns?: InvariantTriggers;
-}
-
 /** `isDurableByDefault` is the default of the option `durable`. */
 export function composeReplica<C extends DataPath, M extends Tagged, G, S, MM extends Tagged, R, A>(
   data: DataPathDefinition<C, M, G>,
@@ -104,6 +41,7 @@ export function composeReplica<C extends DataPath, M extends Tagged, G, S, MM ex
   isDurableByDefault: boolean,
 ): Machine<Replica<C, S>, M | MM, R | DataRecord, A, G> {
   const { storage } = data;
+  const rules = createTransferRules(data);
   const isDurable = ({ options }: Config): boolean =>
     Boolean(options['durable'] ?? isDurableByDefault);
 
@@ -127,7 +65,7 @@ export function composeReplica<C extends DataPath, M extends Tagged, G, S, MM ex
   function join(core: C, state: S, config: Config): Replica<C, S> {
     Object.assign(core, { hints: createHints(membership, state, core) });
     const ignoresIncarnations = config.bugs.has('no-incarnation');
-    return { core, membership: state, port: createPort(core, data), ignoresIncarnations };
+    return { core, membership: state, port: createPort(core, data, rules), ignoresIncarnations };
   }
 
   function init(
@@ -141,9 +79,12 @@ export function composeReplica<C extends DataPath, M extends Tagged, G, S, MM ex
     const records = recover<C, R>(storage, core, original.records, isDurable(config));
     enter(core, nowUs, out);
     if (isDurable(config)) core.log.open(incarnation, out);
+    // P-16: the operator has chosen this log, whatever it lacks.
+    if (incarnation === config.forcedIncarnation)
+      core.log.setStatus({ ...core.log.status, condition: 'intact' });
     data.begin?.(core, original.former?.core);
     const boot = { incarnation, records };
-    const state = membership.init(config, boot, nowUs, out, createPort(core, data));
+    const state = membership.init(config, boot, nowUs, out, createPort(core, data, rules));
     data.settle(core);
     endStep(core, state);
     return join(core, state, config);
@@ -163,8 +104,11 @@ export function composeReplica<C extends DataPath, M extends Tagged, G, S, MM ex
       const { kind } = input;
       if (kind === 'request')
         data.request(core, input.id, input.command, input.deadlineUs, input.pipeline);
+      else if (kind === 'message' && isTransferMessage(input.message))
+        onTransferMessage(rules, core, input.from, input.message);
       else if (kind === 'message' && data.handles(input.message))
         data.message(core, input.from, input.message);
+      else if (kind === 'timer' && input.timer === TRANSFER_TIMER) onTransferTimer(rules, core);
       else if (kind === 'timer' && !input.timer.startsWith(MEMBERSHIP_TIMER))
         data.timer(core, input.timer);
       else if (kind === 'gone') data.gone(core, input.id);
@@ -184,6 +128,7 @@ export function composeReplica<C extends DataPath, M extends Tagged, G, S, MM ex
       const w = new Writer();
       if (core.log.isEnabled) core.log.save(w);
       data.save(core, w);
+      saveTransfer(rules, core, w);
       membership.save(state, w);
       return Uint8Array.from(w.view());
     },
@@ -193,6 +138,7 @@ export function composeReplica<C extends DataPath, M extends Tagged, G, S, MM ex
       const log = new DataLog();
       if (isDurable(config)) log.load(r);
       const core = data.load(r, config, log);
+      loadTransfer(rules, core, r);
       return join(core, membership.load(r, config), config);
     },
 
@@ -248,62 +194,14 @@ function createHints<S, M, R, A>(
   };
 }
 
-/** Creates the port through which the membership service notifies the data path. */
-function createPort<C extends DataPath>(
-  core: C,
-  data: Pick<
-    DataPathDefinition<C, never, never>,
-    'getPosition' | 'install' | 'stop' | 'sweeps' | 'storage'
-  >,
-): ViewPort {
-  const { sweeps } = data;
-  const { log } = core;
-  return {
-    ...(log.isEnabled && { log }),
-    ...(sweeps?.isEnabled(core) === true && {
-      sweeps: { isDue: (ageUs) => sweeps.isDue(core, ageUs), hold: () => sweeps.hold(core) },
-    }),
-    view(view) {
-      const previousPosition = data.getPosition(core);
-      const { self, out } = core;
-      const isInView = isMember(view, self);
-      if (previousPosition === undefined ? !isInView : view.epoch <= previousPosition.view.epoch)
-        return;
-      const isFull = includesRef(view.full, self);
-      const promoted = previousPosition?.full === false && isFull;
-      const inherits = log.isEnabled && isFull && log.offers.length > 0;
-      const detail = { self, view, promoted, ...(inherits && { inherits }) };
-      out.event({ type: isInView ? 'install' : 'leave', detail });
-      // P-9: a copy must not be merged with the data of an earlier incarnation (F7).
-      if (log.offers.length > 0 && !inherits) {
-        data.storage.discard(core);
-        log.isObsolete = true;
-      }
-      log.offers = [];
-      if (isInView) return data.install(core, view);
-      data.stop(core);
-      log.isObsolete = log.isEnabled;
-      // A removed incarnation can never rejoin, so the node starts a new one.
-      out.reborn();
-    },
-    lease(untilUs) {
-      core.leaseUntilUs = untilUs;
-    },
-    lost(lost) {
-      core.lost = lost;
-      if (lost && !log.isEnabled && log.offers.length > 0) core.out.event({ type: 'log-ignored' });
-    },
-  };
-}
-
 function buildStatus<C extends DataPath>(
   core: C,
   data: Pick<DataPathDefinition<C, never, never>, 'getPosition' | 'serves' | 'status'>,
   nowUs: number,
   { left, ...standing }: MembershipStatus,
 ): MachineStatus {
-  const { self, leaseUntilUs, lost } = core;
-  const position = data.getPosition(core);
+  const { self, leaseUntilUs, lost, recovery, transfer } = core;
+  const position = recovery ? { view: recovery.view, full: false } : data.getPosition(core);
   const { full, shadow }: Pick<View, 'full' | 'shadow'> = position?.view ?? {
     full: [],
     shadow: [],
@@ -321,6 +219,10 @@ function buildStatus<C extends DataPath>(
     copying: shadow.map(({ id }) => id),
     leaseLeftUs: leaseUntilUs === Infinity ? null : Math.max(0, leaseUntilUs - nowUs),
     ...standing,
+    ...(standing.vote === 'yes' && core.log.status.condition === 'damaged' && { vote: 'lost' }),
+    ...(transfer && {
+      transfer: { keys: transfer.keys, of: transfer.of, progress: core.counters.chunksReceived },
+    }),
     ...dataStatus,
     facts: { ...dataStatus.facts, storage: core.log.isEnabled ? 'disk' : 'memory' },
     counters: { ...dataStatus.counters, ...standing.counters },

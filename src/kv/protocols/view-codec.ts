@@ -30,7 +30,7 @@ const TABLE: Codec<Readonly<Record<NodeId, number>>> = {
   read: (r) => Object.fromEntries(readList(r, () => [r.uint(), r.uint()] as const, MAX_NODES)),
 };
 
-const VIEW_FIELDS = struct<Omit<View, 'evicted'>>({
+const VIEW_FIELDS = struct<Omit<View, 'evicted' | 'lastEpoch'>>({
   epoch: UINT,
   full: list(REF, MAX_NODES),
   shadow: list(REF, MAX_NODES),
@@ -39,19 +39,31 @@ const VIEW_FIELDS = struct<Omit<View, 'evicted'>>({
 });
 
 /**
- * Encodes a view. Reading fails if it lists more nodes than a cluster can have. An evicted id is encoded as a
- * non-member with generation 0.
+ * Encodes a view. Reading fails if it lists more nodes than a cluster can have. The table of generations also carries the
+ * optional fields: an evicted id has generation 0, and the last epoch of an id stands under that id plus `MAX_NODES`.
  */
 export const VIEW: Codec<View> = {
   write(w, view) {
-    const marks = Object.fromEntries((view.evicted ?? []).map((id) => [id, 0]));
-    VIEW_FIELDS.write(w, { ...view, gen: { ...view.gen, ...marks } });
+    const marks = (view.evicted ?? []).map((id) => [id, 0] as const);
+    const epochs = listEntries(view.lastEpoch).map(([id, epoch]) => [MAX_NODES + id, epoch]);
+    const entries = [...listEntries(view.gen), ...marks, ...epochs].slice(0, MAX_NODES);
+    VIEW_FIELDS.write(w, { ...view, gen: Object.fromEntries(entries) });
   },
   read(r) {
     const view = VIEW_FIELDS.read(r);
-    const entries = Object.entries(view.gen);
-    const evicted = entries.filter(([, gen]) => gen === 0).map(([id]) => Number(id));
-    if (evicted.length === 0) return view;
-    return { ...view, gen: Object.fromEntries(entries.filter(([, gen]) => gen > 0)), evicted };
+    const entries = listEntries(view.gen);
+    const gens = entries.filter(([id]) => id < MAX_NODES);
+    const evicted = gens.filter(([, gen]) => gen === 0).map(([id]) => id);
+    const epochs = entries.slice(gens.length).map(([id, epoch]) => [id - MAX_NODES, epoch]);
+    return {
+      ...view,
+      gen: Object.fromEntries(gens.filter(([, gen]) => gen > 0)),
+      ...(evicted.length > 0 && { evicted }),
+      ...(epochs.length > 0 && { lastEpoch: Object.fromEntries(epochs) }),
+    };
   },
 };
+
+function listEntries(table: View['gen'] = {}): [NodeId, number][] {
+  return Object.entries(table).map(([id, x]) => [Number(id), x]);
+}

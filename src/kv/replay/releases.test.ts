@@ -83,28 +83,20 @@ test('a simulated run of ab916fc fails again', async () => {
   expect(replay(join(await unpack('ab916fc'), 'stale')).status).toBe(1);
 }, 60_000);
 
-test('a trace of ab916fc does not count as invalid', async () => {
-  const { valid, steps } = await replayTrace(join(await unpack('ab916fc'), 'traced'), store);
-  expect(valid).not.toBe(false);
-  expect(steps).toBeGreaterThan(0);
+test.for([
+  { release: 'ab916fc', name: 'traced', recorded: 8 },
+  { release: '055db73', name: '', recorded: 0 },
+  { release: '953d43a', name: '', recorded: 0 },
+])('a trace of $release deviates under older rules', async ({ release, name, recorded }) => {
+  const { valid, deviations } = await replayTrace(join(await unpack(release), name), store);
+  expect(valid).toBe('unknown');
+  // The first heartbeat of each incarnation now has further fields.
+  for (const deviation of deviations)
+    expect(deviation).toMatchObject({ step: 0, revision: { recorded } });
 });
 
-test('a trace of 055db73 replays up to the first step that the membership service has changed', async () => {
-  const { valid, steps, deviations } = await replayTrace(await unpack('055db73'), store);
-  expect([valid, steps]).toEqual(['unknown', 659]);
-  // The heartbeat of n2 now marks a link as impaired, and the view of n1 records the replica that it evicts.
-  expect(deviations).toMatchObject([
-    { node: 'n2', step: 181, revision: { recorded: 0 } },
-    { node: 'n1', step: 180, revision: { recorded: 0 } },
-  ]);
-});
-
-test('a trace of 953d43a deviates under older rules', async () => {
-  const run = await unpack('953d43a');
-  const { valid, steps, deviations } = await replayTrace(run, store);
-  expect([valid, steps]).toEqual(['unknown', 3782]);
-  expect(deviations.map(({ step }) => step)).toEqual([1215, 1080, 35, 1452]);
-  const { status, stdout } = replay(run, '--verify-trace');
+test('the verification of an older trace exits with 2', async () => {
+  const { status, stdout } = replay(await unpack('953d43a'), '--verify-trace');
   expect(stdout).toContain('recorded under older rules');
   expect(status).toBe(2);
 }, 60_000);

@@ -36,7 +36,7 @@ function decideVerdict({ steps, deviations }: ReplaySummary): TraceReplay['valid
 
 /** Formats the result for the terminal. */
 export function formatTraceReplay({ valid, lives, steps, bytes, deviations }: TraceReplay): string {
-  if (steps === 0) return '? the trace contains no replica steps';
+  if (steps === 0 && deviations.length === 0) return '? the trace contains no replica steps';
   const totals = `${plural(lives, 'replica incarnation')}, ${plural(steps, 'step')}`;
   if (deviations.length === 0)
     return `✔ ${totals}: replaying the recorded inputs reproduced the recorded effects exactly (${count(bytes)} bytes)`;

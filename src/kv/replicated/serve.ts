@@ -3,10 +3,10 @@ import { randomInt } from 'node:crypto';
 import { readdir } from 'node:fs/promises';
 import { nodeName } from '../../base/node-name.ts';
 import { UserError } from '../../base/user-error.ts';
+import { lockDirectory } from '../server/directory-lock.ts';
 import {
   FIRST_INCARNATION,
   undoFirstBoot,
-  lockDirectory,
   createDataDirectory,
   nextIncarnation,
 } from '../server/identity.ts';

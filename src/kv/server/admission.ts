@@ -24,7 +24,7 @@ import {
   listFlaggedMembers,
 } from './initial-members.ts';
 import type { InputGate } from './input-gate.ts';
-import { type Conflict, findConflict, type Introduction } from './introduction.ts';
+import { type Conflict, findConflict, type Introduction, WIRE_VERSION } from './introduction.ts';
 import { explainReplacement } from './replacement.ts';
 
 export interface AdmissionHost {
@@ -133,10 +133,10 @@ export class Admission {
     const { directory, peers } = this.#record;
     const isEstablished = this.#unconfirmedBy.length === 0;
     const record = { directory, initialMembers: this.#members, peers: { [to]: peers[to] } };
-    return { ...record, isEstablished, hasDeleteVariants: true };
+    return { ...record, isEstablished, wire: WIRE_VERSION };
   }
 
-  /** Reports whether a peer's build would close its link when it receives one of the newer commands. */
+  /** Reports whether a peer runs the previous release, which closes its link when it receives a newer message. */
   isOutdated(peer: NodeId): boolean {
     return this.#outdatedPeers.has(peer);
   }
@@ -154,7 +154,7 @@ export class Admission {
     const conflict = findConflict(local, { ...remote, node: peer });
     if (conflict !== undefined) return this.#reject(conflict);
     this.#hasAdmitted = true;
-    if (remote.hasDeleteVariants === true) this.#outdatedPeers.delete(peer.id);
+    if ((remote.wire ?? 1) >= WIRE_VERSION) this.#outdatedPeers.delete(peer.id);
     else this.#outdatedPeers.add(peer.id);
     if (isConfirmed && this.#record.initialMembers === undefined)
       void this.#update({ initialMembers: this.#members });

@@ -8,7 +8,7 @@ import { type Reply, ReplyParser } from '../../cluster/wire/resp.ts';
 import { craq } from '../protocols/craq/craq.ts';
 import { hermesDataPath } from '../protocols/hermes/data-path.ts';
 import type { Core } from '../protocols/hermes/state.ts';
-import type { ListedTable } from '../protocols/listing.ts';
+import type { ListedTable } from '../protocols/listed-table.ts';
 import { firstView } from '../protocols/membership.ts';
 import { sweepView } from '../protocols/next-view.ts';
 import type { Protocol } from '../protocols/protocol.ts';

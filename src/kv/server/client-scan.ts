@@ -7,7 +7,7 @@ import { latin1Bytes, latin1Text } from '../../base/encodings.ts';
 import type { Key } from '../../base/operation.ts';
 import type { Reply } from '../../cluster/wire/resp.ts';
 import { readKind } from '../codec/value-kind.ts';
-import type { ListedTable } from '../protocols/listing.ts';
+import type { ListedTable } from '../protocols/listed-table.ts';
 import { array, CommandError, lowerCaseArg, parseIntegerArg } from '../resp/collections/action.ts';
 import { Glob } from '../resp/glob.ts';
 import { asReply } from '../resp/resp-results.ts';

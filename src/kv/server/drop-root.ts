@@ -5,6 +5,7 @@
  */
 import { chownSync, fchownSync } from 'node:fs';
 import { join } from 'node:path';
+import { lockInKernel } from './directory-lock.ts';
 import { createDurableDirectory } from './file-log.ts';
 import { EarlyListener } from './listen.ts';
 import type { ReplicaOptions } from './replica-options.ts';
@@ -22,6 +23,7 @@ export async function dropRoot(options: ReplicaOptions): Promise<ReplicaOptions>
   const listener = socket === undefined ? undefined : await EarlyListener.open(socket, access);
   const trace = tracePath === undefined ? undefined : openForTrace(tracePath);
   if (trace !== undefined) fchownSync(trace, NOBODY, NOBODY);
+  const lock = lockInKernel(dataDir, NOBODY);
   // Paths relative to the working directory need no access to its ancestors.
   process.chdir(dataDir);
   process.setgid?.(NOBODY);
@@ -30,6 +32,7 @@ export async function dropRoot(options: ReplicaOptions): Promise<ReplicaOptions>
     ...options,
     dataDir: '.',
     listener,
+    lock,
     tracePath: trace === undefined ? undefined : `/dev/fd/${trace}`,
     traceName: tracePath ?? join(dataDir, 'trace.jsonl'),
   };

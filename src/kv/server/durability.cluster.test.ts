@@ -4,36 +4,16 @@ import { dirname, join } from 'node:path';
 import { extract } from 'tar';
 import { describe, expect, test } from 'vitest';
 import {
+  ask,
   Connection,
   eventually,
+  startAll,
   startReplicas,
   status,
+  stopAll,
   type TestReplica,
   waitUntilServing,
 } from './replicas.case.ts';
-
-async function stopAll(nodes: readonly TestReplica[], signal: NodeJS.Signals): Promise<void> {
-  for (const node of nodes) node.kill(signal);
-  await Promise.all(nodes.map((node) => node.exited()));
-}
-
-async function startAll(nodes: readonly TestReplica[]): Promise<void> {
-  await Promise.all(nodes.map((node) => node.restart()));
-}
-
-/** Retries after errors, because a replica on a busy machine may lose its lease briefly. */
-async function ask({ port }: TestReplica, lines: readonly string[]): Promise<string[]> {
-  let responses: string[] = [];
-  await eventually(
-    async () => {
-      await using client = await Connection.open(port);
-      responses = await Promise.all(lines.map((line) => client.command(line)));
-      return !responses.some((response) => response.startsWith('-'));
-    },
-    () => responses.join(' '),
-  );
-  return responses;
-}
 
 /** Writes a few keys in turn until the replica dies, and records the highest acknowledged value of each. */
 async function writeUntilCrash(
@@ -101,14 +81,11 @@ describe.each(['hermes', 'craq'])('%s', (protocol) => {
 
   test('says how to recover a log that durable=false keeps from being used (nightly)', async () => {
     await using cluster = await start(3);
-    const [n1, ...others] = cluster.nodes as [TestReplica, ...TestReplica[]];
+    const n1 = cluster.nodes[0] as TestReplica;
     const inMemory = ['--option', 'durable=false'];
     await ask(n1, ['SET k 1']);
     await stopAll(cluster.nodes, 'SIGTERM');
-    await Promise.all([n1.restart(), ...others.map((node) => node.restart(inMemory))]);
-    await eventually(async () => n1.stderr().includes('restart n2, n3 with this build'), n1.stderr);
-    await stopAll([n1], 'SIGTERM');
-    await n1.restart(inMemory);
+    await Promise.all(cluster.nodes.map((node) => node.restart(inMemory)));
     await eventually(async () => n1.stderr().includes('may still hold the data'), n1.stderr);
     await stopAll(cluster.nodes, 'SIGTERM');
     await startAll(cluster.nodes);
@@ -136,21 +113,32 @@ describe.each(['hermes', 'craq'])('%s', (protocol) => {
     for (const node of cluster.nodes) {
       await eventually(async () => (await status(node)).state === 'lost', node.stderr);
       expect(await status(node)).toMatchObject({ vote: 'yes' });
-      expect(readFileSync(join(node.data, 'incarnation'), 'utf8')).toContain(`${protocol}/2`);
+      expect(readFileSync(join(node.data, 'incarnation'), 'utf8')).toContain(`${protocol}/3`);
     }
   }, 60_000);
 
   // Each log has a checkpoint, and then pipelined writes, updates and a deletion.
-  test('opens directories of format 2', async () => {
-    await using cluster = await startStored('format-2');
-    await startAll(cluster.nodes);
-    for (const node of cluster.nodes) {
-      await waitUntilServing(node);
-      const reads = ['GET early', 'GET a', 'GET b', 'GET counter', 'LRANGE list 0 -1', 'GET gone'];
-      expect((await ask(node, reads)).join()).toBe('checkpointed,1,2,300,[x y],nil');
-      expect(await ask(node, ['DBSIZE'])).toEqual([':5']);
-    }
-  }, 60_000);
+  test.for(['format-2', 'format-3'])(
+    'opens directories of %s',
+    { timeout: 60_000 },
+    async (name) => {
+      await using cluster = await startStored(name);
+      await startAll(cluster.nodes);
+      for (const node of cluster.nodes) {
+        await waitUntilServing(node);
+        const reads = [
+          'GET early',
+          'GET a',
+          'GET b',
+          'GET counter',
+          'LRANGE list 0 -1',
+          'GET gone',
+        ];
+        expect((await ask(node, reads)).join()).toBe('checkpointed,1,2,300,[x y],nil');
+        expect(await ask(node, ['DBSIZE'])).toEqual([':5']);
+      }
+    },
+  );
 });
 
 test.each(['epaxos', 'gryff'])(

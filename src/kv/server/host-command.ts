@@ -1,7 +1,7 @@
 /** Types and replies for the commands that the host handles itself. Error texts match those of Redis where possible. */
 import type { Command, NodeName } from '../../base/operation.ts';
 import type { Reply } from '../../cluster/wire/resp.ts';
-import type { ListedTable } from '../protocols/listing.ts';
+import type { ListedTable } from '../protocols/listed-table.ts';
 import { DATA_LOST_MESSAGE } from '../protocols/membership.ts';
 import type { WriteResults } from '../resp/resp-results.ts';
 import type { ClientSession } from './client-session.ts';

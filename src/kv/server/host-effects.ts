@@ -23,6 +23,7 @@ export interface HostEffectsOptions {
   readonly log: Log;
   readonly codec: MachineCodec;
   readonly links: PeerLinks;
+  readonly runsPreviousRelease: (id: NodeId) => boolean;
   readonly opTimeoutMs: number;
   /** See `Protocol.countValueBytes`. */
   readonly countValueBytes: (key: string) => number;
@@ -78,7 +79,10 @@ export class HostEffects implements Effects<unknown, unknown> {
 
   #transmit(to: NodeId, message: unknown, position: number | undefined): void {
     const requiredLsn = position ?? this.storage.lastLsn;
-    const frame = this.#codec.frame(message);
+    const frame = this.#options.runsPreviousRelease(to)
+      ? this.#codec.frameForPrevious(message)
+      : this.#codec.frame(message);
+    if (frame === undefined) return;
     if (requiredLsn > this.storage.durableLsn)
       this.#deferred.deferFrame(to, requiredLsn, copyBytes(frame.buffer, 0, frame.length));
     else this.#links.send(to, frame.dataView, frame.length);

@@ -23,6 +23,8 @@ export interface HostOptions {
   /** The initial members of the cluster. The default is those in the data directory, or this node and its peers. */
   readonly acceptors?: readonly NodeId[] | undefined;
   readonly dataDir: string;
+  /** Whether this incarnation starts a new cluster from its log. `beginForcedRecovery` must have prepared the directory. */
+  readonly forcesNewCluster?: boolean;
   /** The storage for log records. The default is a file in the data directory. */
   readonly records?: ReplicaLog | undefined;
   readonly timeScale: number;

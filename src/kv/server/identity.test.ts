@@ -1,14 +1,10 @@
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
-import {
-  lockDirectory,
-  createDataDirectory,
-  nextIncarnation,
-  storeIncarnation,
-} from './identity.ts';
+import { lockDirectory, lockInKernel } from './directory-lock.ts';
+import { createDataDirectory, nextIncarnation, storeIncarnation } from './identity.ts';
 
 let dir: string;
 beforeEach(async () => {
@@ -83,7 +79,7 @@ describe('incarnations', () => {
   test('rejects the directory of another protocol or a newer format', async () => {
     await storeIncarnation(dir, { ...N1, protocol: 'abd' }, 4);
     await expect(nextIncarnation(dir, N1, false, WALL)).rejects.toThrow(/runs abd, not hermes/);
-    await writeFile(join(dir, 'incarnation'), '4 n1 c hermes/3\n');
+    await writeFile(join(dir, 'incarnation'), '4 n1 c hermes/4\n');
     await expect(nextIncarnation(dir, N1, false, WALL)).rejects.toThrow(/newer version/);
   });
 
@@ -108,6 +104,17 @@ describe('the directory lock', () => {
         await lockDirectory(dir)
       )();
     }
+  });
+
+  test('is held by the kernel, whatever the file with the pid says', async () => {
+    {
+      using _lock = lockInKernel(dir);
+      await expect(lockDirectory(dir)).rejects.toThrow('in use by another process');
+      expect(await readdir(dir)).toEqual(['.lock']);
+    }
+    await (
+      await lockDirectory(dir)
+    )();
   });
 
   test('is respected while its process is alive', async () => {

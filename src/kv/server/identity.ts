@@ -8,17 +8,17 @@
  * crashed in between has sent no messages, so the next start repeats the first boot instead of treating it as a lost disk.
  */
 import { existsSync } from 'node:fs';
-import { link, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeId } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
-import { checkOutput } from '../../history/check-output.ts';
 import { LOG, createDurableDirectory, replaceFile } from './file-log.ts';
 import { CorruptFileError } from './replacement.ts';
 
-const FILE = 'incarnation';
-const LOCK = 'lock';
+export const INCARNATION_FILE = 'incarnation';
+/** See `directory-lock.ts`. */
+export const PID_FILE = 'lock';
 /** See `cluster-file.ts`. */
 export const CLUSTER_FILE = 'cluster';
 
@@ -49,8 +49,8 @@ export interface Owner {
   readonly format?: number | undefined;
 }
 
-/** The latest format version of a data directory. In format 2, the log of Hermes and CRAQ also holds the data. */
-const FORMAT = 2;
+/** The latest format version of a data directory. The log of Hermes and CRAQ has held the data since 2, and its status since 3. */
+const FORMAT = 3;
 /** The protocol and the format of a data directory that does not record them. */
 const DEFAULTS = { protocol: 'hermes', format: 1 };
 
@@ -69,13 +69,21 @@ export async function nextIncarnation(
   bootstrap: boolean,
   wallMs: number,
 ): Promise<number> {
-  const storedIncarnation = await readIncarnation(dir, owner);
+  const stored = await readIdentity(dir, owner);
+  if (stored !== undefined && stored.cluster !== owner.cluster)
+    throw new UserError(
+      `${dir} belongs to the cluster "${stored.cluster}", not to "${owner.cluster}"`,
+      'Pass the name of that cluster with --cluster. To start a new cluster, give every replica an empty directory and --bootstrap.',
+    );
+  const storedIncarnation = stored?.incarnation;
   if (storedIncarnation === UNFINISHED_BOOT) {
     // One flipped bit also turns 1 into 0, and a repeated first boot would then serve as a full member without its data.
     if (!existsSync(join(dir, CLUSTER_FILE))) return FIRST_INCARNATION;
   } else if (bootstrap) {
     // A first start on a full disk leaves the temporary file of `replaceFile`.
-    const files = (await readdir(dir)).filter((name) => name !== LOCK && !/^\.|\.new$/.test(name));
+    const files = (await readdir(dir)).filter(
+      (name) => name !== PID_FILE && !/^\.|\.new$/.test(name),
+    );
     if (storedIncarnation !== undefined || files.length > 0)
       throw new UserError(
         `--bootstrap is only for the first start, but ${dir} is not empty (${files.join(', ')})`,
@@ -96,7 +104,7 @@ export async function storeIncarnation(
   incarnation: number,
 ): Promise<number> {
   const text = `${incarnation} ${nodeName(owner.id)} ${owner.cluster} ${owner.protocol}/${owner.format ?? 1}\n`;
-  await replaceFile(dir, FILE, text);
+  await replaceFile(dir, INCARNATION_FILE, text);
   return incarnation;
 }
 
@@ -105,11 +113,16 @@ export async function storeIncarnation(
  * command can be retried.
  */
 export async function undoFirstBoot(dir: string): Promise<void> {
-  for (const name of [CLUSTER_FILE, FILE, LOG]) await rm(join(dir, name), { force: true });
+  for (const name of [CLUSTER_FILE, INCARNATION_FILE, LOG])
+    await rm(join(dir, name), { force: true });
 }
 
-async function readIncarnation(dir: string, owner: Owner): Promise<number | undefined> {
-  const path = join(dir, FILE);
+/** Returns undefined for a new directory. Throws a `UserError` for that of another replica, protocol or format. */
+export async function readIdentity(
+  dir: string,
+  owner: Owner,
+): Promise<{ readonly incarnation: number; readonly cluster: string } | undefined> {
+  const path = join(dir, INCARNATION_FILE);
   const text = await readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return undefined;
     throw error;
@@ -124,11 +137,6 @@ async function readIncarnation(dir: string, owner: Owner): Promise<number | unde
       `${dir} is the data directory of ${name}, not of ${nodeName(owner.id)}`,
       'Each replica needs its own data directory.',
     );
-  if (cluster !== owner.cluster)
-    throw new UserError(
-      `${dir} belongs to the cluster "${cluster}", not to "${owner.cluster}"`,
-      'Pass the name of that cluster with --cluster. To start a new cluster, give every replica an empty directory and --bootstrap.',
-    );
   if (Number(format) > FORMAT)
     throw new UserError(
       `${dir} was written by a newer version of hermes (format ${format}; this one reads ${FORMAT})`,
@@ -139,80 +147,5 @@ async function readIncarnation(dir: string, owner: Owner): Promise<number | unde
       `${dir} holds the data of a replica that runs ${protocol}, not ${owner.protocol}`,
       `Start it with --protocol ${protocol}, or use an empty directory.`,
     );
-  return Number(number);
-}
-
-/**
- * Locks the directory for this process, because two replicas that share one would have the same identity. A lock left
- * by a dead process is taken over. Returns a function that releases the lock.
- */
-export async function lockDirectory(dir: string): Promise<() => Promise<void>> {
-  const path = join(dir, LOCK);
-  // In a directory that no replica has used, a file of this name may be the user's.
-  if (!existsSync(join(dir, FILE))) checkOutput(path, 'lock');
-  const lockText = `${process.pid} ${(await processStartTime(process.pid)) ?? 'unknown'}\n`;
-  const tempLock = join(dir, `.lock-${process.pid}`);
-  try {
-    await writeFile(tempLock, lockText);
-    for (let tries = 0; tries < 5; tries++) {
-      if (await tryLink(tempLock, path)) return async () => rm(path, { force: true });
-      await removeStaleLock(dir, path);
-    }
-  } finally {
-    await rm(tempLock, { force: true });
-  }
-  throw inUseError(dir, 'another process');
-}
-
-async function tryLink(from: string, to: string): Promise<boolean> {
-  try {
-    await link(from, to);
-    return true;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false;
-    throw error;
-  }
-}
-
-/** Removes a stale lock. Throws if its owner is still running. */
-async function removeStaleLock(dir: string, path: string): Promise<void> {
-  const text = await readFile(path, 'utf8').catch(() => '');
-  const [number, start] = text.trim().split(' ');
-  const pid = Number(number);
-  if (Number.isInteger(pid) && pid > 0 && pid !== process.pid && (await isRunning(pid, start)))
-    throw inUseError(dir, `process ${pid}`);
-  const stalePath = join(dir, `.stale-${process.pid}`);
-  await rename(path, stalePath).catch(() => undefined);
-  const movedText = await readFile(stalePath, 'utf8').catch(() => text);
-  // Another process has locked the directory in the meantime, so restore its lock.
-  if (movedText !== text) await tryLink(stalePath, path);
-  await rm(stalePath, { force: true });
-}
-
-async function isRunning(pid: number, start: string | undefined): Promise<boolean> {
-  try {
-    process.kill(pid, 0);
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'EPERM') return false;
-  }
-  const currentStart = await processStartTime(pid);
-  return (
-    currentStart === undefined ||
-    start === undefined ||
-    start === 'unknown' ||
-    currentStart === start
-  );
-}
-
-/** Returns a process's start time in kernel ticks, which distinguishes it from a later process with the same pid. */
-async function processStartTime(pid: number): Promise<string | undefined> {
-  const stat = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => undefined);
-  return stat?.slice(stat.lastIndexOf(')') + 2).split(' ')[19];
-}
-
-function inUseError(dir: string, by: string): UserError {
-  return new UserError(
-    `the data directory ${dir} is in use by ${by}`,
-    'Stop that replica first, or choose another directory with --data.',
-  );
+  return { incarnation: Number(number), cluster: cluster as string };
 }

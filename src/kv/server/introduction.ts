@@ -7,11 +7,13 @@ import type { NodeRef } from '../../base/operation.ts';
 import type { ClusterRecord, Directory } from './cluster-file.ts';
 import { FIRST_INCARNATION } from './identity.ts';
 
+/** The version of the protocols' messages. The build fb6e737 has version 1, and does not announce it. */
+export const WIRE_VERSION = 2;
+
 export interface Introduction extends ClusterRecord {
+  readonly wire?: number;
   /** Whether every initial member has accepted the sender's directory. */
   readonly isEstablished?: boolean;
-  /** Whether the sender can decode `GETDEL` and `DELIFEQ`. The builds up to `fb6e737b` cannot. */
-  readonly hasDeleteVariants?: boolean;
 }
 
 export interface LinkEnd extends Introduction {

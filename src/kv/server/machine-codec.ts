@@ -27,6 +27,19 @@ export class MachineCodec {
     return this.#frame;
   }
 
+  /** Like `frame`, for a replica of the previous release. Returns undefined if that has no such message. */
+  frameForPrevious(message: unknown): Writer | undefined {
+    const { messages } = this.#protocol;
+    if (messages.encodeForPrevious === undefined) return this.frame(message);
+    this.#lastMessage = undefined;
+    this.#frame.reset();
+    const start = beginFrame(this.#frame);
+    const kind = messages.encodeForPrevious(message, this.#frame);
+    if (kind === undefined) return undefined;
+    endFrame(this.#frame, start, kind);
+    return this.#frame;
+  }
+
   /** Appends the frame of a borrowed message, which only a protocol with `inPlace` sends. */
   appendFrame(w: Writer, message: unknown): void {
     const start = beginFrame(w);

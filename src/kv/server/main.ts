@@ -8,14 +8,16 @@ import { nodeName } from '../../base/node-name.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import { isProgram } from '../../base/modules/is-program.ts';
+import { lockDirectory } from './directory-lock.ts';
 import { dropRoot } from './drop-root.ts';
+import { beginForcedRecovery } from './forced-recovery.ts';
 import {
   FIRST_INCARNATION,
   undoFirstBoot,
-  lockDirectory,
   createDataDirectory,
   nextIncarnation,
 } from './identity.ts';
+import { listFlaggedMembers } from './initial-members.ts';
 import { EarlyListener, isLoopback } from './listen.ts';
 import { type Log, openLog } from './log.ts';
 import { CorruptFileError, explainReplacement } from './replacement.ts';
@@ -45,7 +47,7 @@ export async function runReplica(argv: readonly string[]): Promise<ReplicaExit> 
   const secret = stdin === undefined ? parsed.secret : await stdin.line;
   const options = parsed.dropRoot ? await dropRoot(parsed) : parsed;
   await createDataDirectory(options.dataDir);
-  const unlock = await lockDirectory(options.dataDir).catch((error: unknown) => {
+  const unlock = await lockDirectory(options.dataDir, options.lock).catch((error: unknown) => {
     throw diskError(parsed.dataDir, error as Error);
   });
   try {
@@ -83,7 +85,14 @@ async function serve(
   process.on('uncaughtException', onUncaughtException);
   const { name: protocol, dataFormat: format } = options.protocol;
   const owner = { id, cluster: options.cluster, protocol, format };
-  const incarnation = await nextIncarnation(dataDir, owner, options.bootstrap, Date.now());
+  const incarnation = await (options.forcesNewCluster === true
+    ? beginForcedRecovery(
+        dataDir,
+        owner,
+        listFlaggedMembers({ ...options, self: { id, inc: 0 } }),
+        Date.now(),
+      )
+    : nextIncarnation(dataDir, owner, options.bootstrap, Date.now()));
   const host = await ReplicaHost.start({
     ...options,
     listener,
@@ -107,6 +116,10 @@ async function serve(
   });
   if (options.listen && !isLoopback(options.listen.host) && !access.servesRemoteClients)
     log.warn('protected mode: clients beyond loopback need --password-file or --no-protected-mode');
+  if (options.forcesNewCluster === true)
+    log.warn(
+      `started a new cluster with ${host.status().keys['present']} keys; start any other initial members with --cluster ${options.cluster}, --bootstrap and new directories, and omit --force-new-cluster from now on`,
+    );
   if (host.status().facts?.['storage'] === 'memory')
     log.warn('durable=false: the data is only in memory, and is lost if all replicas stop');
   const stopReason = await Promise.race([stopRequested, fatalError.promise]).catch(
@@ -123,6 +136,7 @@ async function serve(
     },
   );
   log.info('stopping', { reason: stopReason });
+  if (stopReason.startsWith('SIG')) await host.handOver();
   await host.stop();
   process.off('uncaughtException', onUncaughtException);
   log.flush();

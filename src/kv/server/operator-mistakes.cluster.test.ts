@@ -155,7 +155,7 @@ test('a second replica with the same id stops, as does a new one with other init
     /initial members differ: n[12] has n1 n2 n3, but n4 has n1 n2 n4\n.*--acceptors/,
   );
   // The corrected flags must not contradict the rejected ones.
-  expect(readdirSync(`${n3.data}.b`)).toEqual([]);
+  expect(readdirSync(`${n3.data}.b`)).toEqual(['.lock']);
   await expectReply(n1, 'SET k 1', 'OK');
   await expectReply(n3, 'GET k', '1');
 });
@@ -253,10 +253,10 @@ test.each(selectVariants(['raft', 'hermes', 'paxos', 'zab', 'craq']))(
       replacement = await cluster.add();
       expect(await send(replacement, 'HERMES JOIN')).toBe('OK');
     } else {
-      expect(error).toMatch(/is corrupt.*\n.*an empty directory.*--acceptors.*HERMES MEND/);
+      expect(error).toMatch(/is corrupt.*\n.*an empty directory.*--acceptors/);
       await n3.restart(['--data', `${n3.data}.empty`, '--acceptors', '1,2,3']);
       await waitUntilServing(n3);
-      expect(await send(n3, 'HERMES MEND')).toBe('OK');
+      await expectReply(n3, 'HERMES MEND', 'OK');
     }
     await stop(n1);
     await expectReply(replacement, 'SET other 1', 'OK');

@@ -75,8 +75,6 @@ export interface Rejection {
 const HANDSHAKE_BYTES = 1024;
 /** The maximum size of a send buffer that is kept for reuse. */
 const MAX_RETAINED_BUFFER_BYTES = 1024 * 1024;
-/** The link protocol adds this to the time in a PING to announce that the sender accepts fragments. */
-const ACCEPTS_FRAGMENTS = 2 ** 52;
 
 export class PeerConnection {
   readonly side: Side;
@@ -248,10 +246,6 @@ export class PeerConnection {
     // The settings are compared last, so that they are authenticated and both sides report a difference.
     if (hello.settings !== this.#localHello.settings)
       return this.#fail(describeMismatch(this.#localHello, hello));
-    if (!INTRO_MARK.every((byte, i) => hello.nonce[i] === byte))
-      return this.#fail(
-        `${nodeName(hello.from.id)} runs a build that is too old to link with this one; upgrade all replicas to the build ab916fc2 first`,
-      );
     this.#state = 'intro';
     this.send(introFrame(this.#events.introduce(hello.from)));
   }
@@ -303,7 +297,7 @@ export class PeerConnection {
 }
 
 function readStamp(): number {
-  return ACCEPTS_FRAGMENTS + Math.floor(performance.now() * 1000);
+  return Math.floor(performance.now() * 1000);
 }
 
 function describeMismatch(local: Hello, remote: Hello): string {

@@ -1,24 +1,10 @@
 import { latin1Bytes, latin1Text } from '../../base/encodings.ts';
-import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Writer } from '../../base/bytes.ts';
 import { toDataView } from '../../base/memory.ts';
-import {
-  beginFrame,
-  endFrame,
-  FrameReader,
-  LINK_KIND,
-  MAX_FRAME_BYTES,
-} from '../../cluster/wire/frames.ts';
-import {
-  authFrame,
-  helloFrame,
-  NONCE_BYTES,
-  proofInput,
-  readHello,
-} from '../../cluster/wire/link-control.ts';
+import { beginFrame, endFrame, MAX_FRAME_BYTES } from '../../cluster/wire/frames.ts';
 import { openLog } from './log.ts';
 import { PeerConnection } from './peer-connection.ts';
 import { PeerLinks } from './peer-links.ts';
@@ -208,24 +194,6 @@ test('accepts a dialler with a higher id even if it was not configured', async (
   await expect(peer(1, 0)).rejects.toThrow('closed');
   await expect(peer(1, 64)).rejects.toThrow('closed');
   expect(links.counters.connectionsRefused).toBe(3);
-});
-
-test('rejects a build that sends no introduction, and logs the remedy', async () => {
-  const socket = dial();
-  const hello = { cluster: 'c', from: { id: 1, inc: 5 }, nonce: Buffer.alloc(NONCE_BYTES) };
-  const kinds: number[] = [];
-  const reader = new FrameReader((kind, bytes, start, end) => {
-    kinds.push(kind);
-    if (kind !== LINK_KIND.hello) return;
-    const input = proofInput('dialler', hello, readHello(bytes, start, end)!);
-    socket.write(authFrame(createHmac('sha256', SECRET).update(input).digest()));
-  });
-  socket.on('data', (chunk: Buffer) => reader.push(chunk)).write(helloFrame(hello));
-  await once(socket, 'close');
-  await eventually(async () => lines.length > 0);
-  expect(lines.join()).toMatch(/n2 runs a build that is too old.*upgrade all replicas to/);
-  expect(kinds).not.toContain(LINK_KIND.intro);
-  expect(links.up()).toEqual([]);
 });
 
 test('re-establishes all links after a new incarnation starts', async () => {

@@ -19,6 +19,6 @@ export function explainReplacement(
     return `${name} cannot be replaced, because ${protocol} does not support membership changes. Leave it stopped: the others serve while they have a quorum.`;
   const flags = 'an empty directory, the initial members in --acceptors and no --bootstrap';
   return members.remove === undefined
-    ? `To replace ${name}, start it with ${flags}. When it serves, send it HERMES ${members.mend}.`
+    ? `To replace ${name}, move this directory away, and start it with ${flags}.`
     : `To replace ${name}, send HERMES ${members.remove} ${name} to the leader. Then start a replica with a higher --id than all others, ${flags}, and send it HERMES ${members.join}.`;
 }

@@ -18,6 +18,10 @@ export const REPLICA_FLAGS: readonly ReplicaFlag[] = [
   ),
   valueFlag('data', 'DIR', 'data directory for the identity and log of this replica'),
   { name: 'bootstrap', about: 'first start of a new cluster; requires an empty data directory' },
+  {
+    name: 'force-new-cluster',
+    about: 'start a new cluster with the data in this directory; requires a new --cluster name',
+  },
   valueFlag(
     'listen',
     'HOST:PORT|none',

@@ -129,7 +129,7 @@ describe('an interrupted first boot', () => {
     if (log !== undefined) writeFileSync(join(dir, 'n1', 'log'), log);
     const host = await boot(false);
     expect(host.status()).toMatchObject({ incarnation: 1, vote: 'yes' });
-    expect(incarnation()).toBe('1 n1 c hermes/2\n');
+    expect(incarnation()).toBe('1 n1 c hermes/3\n');
     await eventually(async () => host.status().state === 'serving');
   });
 

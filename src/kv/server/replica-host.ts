@@ -4,12 +4,12 @@
  */
 import { getRandomValues } from 'node:crypto';
 import { join } from 'node:path';
-import { setImmediate as nextTurn } from 'node:timers/promises';
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { Clock } from '../../base/clock.ts';
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeId, NodeName, NodeRef } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { ListedTable } from '../protocols/listing.ts';
+import type { ListedTable } from '../protocols/listed-table.ts';
 import type { Config } from '../protocols/machine.ts';
 import { type Protocol, scaledTiming } from '../protocols/protocol.ts';
 import { failure } from '../protocols/results.ts';
@@ -46,6 +46,7 @@ import { Storage } from './storage.ts';
 const LOADING_CHECK_MS = 50;
 /** The end of a client's input follows its last request within this time, if it closes only its own direction. */
 const HALF_CLOSE_MS = 50;
+const HANDOVER_MS = 1000;
 /** A running peer connects within this time, in ms before scaling. */
 const PEER_WAIT_MS = 4 * LINK_TIMING.redialMs;
 
@@ -78,6 +79,7 @@ export class ReplicaHost implements Replica {
   #storage!: Storage;
   #diskError: Error | undefined;
   #self: NodeRef;
+  #isStopping = false;
 
   private constructor(options: HostOptions, stored: ClusterRecord | undefined) {
     const { protocol, log, cluster, self, secret } = options;
@@ -125,6 +127,8 @@ export class ReplicaHost implements Replica {
       ordersReads: protocol.ordersReads === true,
       delaysResponses: protocol.delaysResponses === true,
       groupsWrites: protocol.groupsWrites ?? 0,
+      hasOutdatedPeer: () =>
+        this.#links.up().some(({ peer }) => this.#admission.isOutdated(peer.id)),
     });
     const diskProbe = new DiskProbe({
       ...options,
@@ -136,6 +140,7 @@ export class ReplicaHost implements Replica {
       log,
       codec: this.#codec,
       links: this.#links,
+      runsPreviousRelease: (id) => this.#admission.isOutdated(id),
       opTimeoutMs: options.opTimeoutMs,
       countValueBytes: (key) => protocol.countValueBytes?.(this.#loop.state, key) ?? 0,
       onReply: (id, result) =>
@@ -169,6 +174,15 @@ export class ReplicaHost implements Replica {
       throw error;
     }
     return host;
+  }
+
+  /** Lets the others continue without this replica before it stops, if they can. It takes at most `HANDOVER_MS`. */
+  async handOver(): Promise<void> {
+    const { stopCommand } = this.#protocol;
+    if (stopCommand === undefined || this.#gate.isClosed || this.#loop.phase !== 'running') return;
+    this.#isStopping = true;
+    const timeout = sleep(HANDOVER_MS * this.#options.timeScale, undefined, { ref: false });
+    await Promise.race([this.#submit(stopCommand).reply, timeout]);
   }
 
   /** Stops listening, closes all connections and syncs the log. */
@@ -338,7 +352,8 @@ export class ReplicaHost implements Replica {
     // Links are opened last so that no message is sent before everything else has started.
     if (listen !== undefined) await this.#clients.listen(listen);
     if (socket !== undefined) await this.#clients.listenOnSocket(socket, listener);
-    await (this.#self.inc === FIRST_INCARNATION ? this.#endFirstBoot() : this.#admission.store());
+    const isFirst = this.#self.inc === FIRST_INCARNATION || this.#options.forcesNewCluster === true;
+    await (isFirst ? this.#endFirstBoot() : this.#admission.store());
     if (!awaitsPeers) this.#gate.open();
     await this.#links.open();
     if (this.#gate.isClosed) await this.#awaitPeers();
@@ -360,7 +375,7 @@ export class ReplicaHost implements Replica {
     await this.#storage.drain();
     if (this.#diskError !== undefined) throw this.#diskError;
     await this.#admission.store();
-    await storeIncarnation(this.#options.dataDir, this.#owner, FIRST_INCARNATION);
+    await storeIncarnation(this.#options.dataDir, this.#owner, this.#self.inc);
   }
 
   #boot(stored: Iterable<Uint8Array>): void {
@@ -445,6 +460,7 @@ export class ReplicaHost implements Replica {
     if (this.#loop.phase !== 'running') return;
     this.#loop.phase = 'reborn';
     this.#hadDataMs = undefined;
+    if (this.#isStopping) return;
     this.#reincarnate().catch((error: unknown) => this.#options.onFatal(error as Error));
   }
 
@@ -495,6 +511,7 @@ function toConfig(options: HostOptions, initialMembers: readonly NodeId[]): Conf
     },
     ...(options.mode !== undefined && { mode: options.mode }),
     ...(options.machine && { machine: options.machine }),
+    ...(options.forcesNewCluster === true && { forcedIncarnation: options.self.inc }),
     bugs: options.bugs,
     seed: options.seed,
   };

@@ -26,6 +26,8 @@ export interface ReplicaOptions extends Omit<
   readonly access: ClientAccess;
   readonly bootstrap: boolean;
   readonly dropRoot: boolean;
+  /** The lock of the data directory, if it had to be taken before root was dropped. */
+  readonly lock?: Disposable;
   readonly seed: number | undefined;
   readonly verbosity: Verbosity;
   /** The cluster secret. It is ignored if `secretFromStdin` is set. */
@@ -53,7 +55,34 @@ export function parseReplicaArgs(
   const flags = readFlags(argv);
   const file = flags.get('config');
   const values: Values = file === undefined ? flags : new Map([...readConfig(file), ...flags]);
-  return buildOptions(values, env);
+  const options = buildOptions(values, env);
+  if (options.forcesNewCluster === true) checkForcedRecovery(options);
+  return options;
+}
+
+function checkForcedRecovery({
+  protocol,
+  options,
+  bootstrap,
+  acceptors,
+  id,
+}: ReplicaOptions): void {
+  if (protocol.repairsLogs !== true)
+    throw new UserError(
+      `--force-new-cluster works only with hermes and craq, not with ${protocol.name}`,
+    );
+  if (options['durable'] === false)
+    throw new UserError(
+      '--force-new-cluster needs the log, which durable=false ignores',
+      'Omit that option.',
+    );
+  if (bootstrap)
+    throw new UserError(
+      '--force-new-cluster and --bootstrap exclude each other',
+      'Pass --force-new-cluster to the replica that has the data, and --bootstrap to the others.',
+    );
+  if (acceptors?.includes(id) === false)
+    throw new UserError(`--force-new-cluster needs ${nodeName(id)} in --acceptors`);
 }
 
 function readFlags(argv: readonly string[]): Values {
@@ -132,6 +161,7 @@ function buildOptions(
     protectedMode: !isOn(values, 'no-protected-mode'),
     owner: isOn(values, 'owner-only') ? process.getuid?.() : undefined,
   });
+  const forcesNewCluster = isOn(values, 'force-new-cluster');
   return {
     id,
     access,
@@ -144,8 +174,9 @@ function buildOptions(
     peers,
     acceptors: parseAcceptors(
       values.get('acceptors'),
-      isOn(values, 'bootstrap') ? [id, ...peers.keys()] : undefined,
+      isOn(values, 'bootstrap') || forcesNewCluster ? [id, ...peers.keys()] : undefined,
     ),
+    forcesNewCluster,
     dataDir: required(values, 'data'),
     bootstrap: isOn(values, 'bootstrap'),
     dropRoot: isOn(values, 'drop-root'),

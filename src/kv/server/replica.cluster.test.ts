@@ -128,6 +128,10 @@ describe('starting and stopping', () => {
       code: 254,
       stderr: expect.stringContaining(`in use by process ${n1.pid}`) as string,
     });
+    // In another PID namespace, the file with the pid names no process.
+    rmSync(join(n1.data, 'lock'));
+    const second = await runToEnd(['--id', '1', '--data', n1.data, '--listen', 'none']);
+    expect(second.stderr).toContain('in use by another process');
     n1.kill('SIGKILL');
     await n1.exited();
     await n1.restart();

@@ -181,6 +181,32 @@ function replica(
   return self;
 }
 
+export async function stopAll(
+  nodes: readonly TestReplica[],
+  signal: NodeJS.Signals,
+): Promise<void> {
+  for (const node of nodes) node.kill(signal);
+  await Promise.all(nodes.map((node) => node.exited()));
+}
+
+export async function startAll(nodes: readonly TestReplica[]): Promise<void> {
+  await Promise.all(nodes.map((node) => node.restart()));
+}
+
+/** Retries after errors, because a replica on a busy machine may lose its lease briefly. */
+export async function ask({ port }: TestReplica, lines: readonly string[]): Promise<string[]> {
+  let responses: string[] = [];
+  await eventually(
+    async () => {
+      await using client = await Connection.open(port);
+      responses = await Promise.all(lines.map((line) => client.command(line)));
+      return !responses.some((response) => response.startsWith('-'));
+    },
+    () => responses.join(' '),
+  );
+  return responses;
+}
+
 /** Waits until a replica has links to this many peers. */
 export async function waitForLinks(node: TestReplica, peers: number): Promise<void> {
   await eventually(async () => (await status(node)).links.length === peers, node.stderr);

@@ -43,8 +43,8 @@ export class Host implements Effects<unknown, unknown> {
    */
   cachedUs: number | undefined;
   readonly disk = new Disk<Envelope | DeferredResponse>();
-  /** The latest incarnation whose disk was destroyed, or 0. */
-  wipedIncarnation = 0;
+  /** The latest incarnation after which the disk was damaged or replaced, or 0. */
+  damagedIncarnation = 0;
   wantsReincarnation = false;
   readonly #sends = new Uint16Array(MAX_NODES);
   readonly #world: HostEnvironment;

@@ -3,7 +3,7 @@
  * changed, and checks the whole state after a step that may affect everything. It finds the same violation at the same
  * step as a full check would.
  */
-import type { NodeId, NodeRef } from '../../base/operation.ts';
+import type { NodeId } from '../../base/operation.ts';
 import type { Invariant, ProtocolEvent, GlobalState } from '../protocols/machine.ts';
 import type { Violation } from '../protocols/model/model.ts';
 import type { Protocol } from '../protocols/protocol.ts';
@@ -17,7 +17,8 @@ export interface WorldView {
   readonly atUs: number;
   /** Returns the first true time at which a node's clock reads `us`, assuming that its rate stays the same. */
   trueUs(node: NodeId, us: number): number;
-  findSyncedLog?(ref: NodeRef): readonly unknown[] | undefined;
+  findSyncedLog?(node: NodeId): readonly unknown[] | undefined;
+  findDamagedIncarnation?(node: NodeId): number;
 }
 
 interface NamedInvariant {
@@ -158,8 +159,12 @@ class LiveGlobalState implements GlobalState<unknown, unknown, unknown> {
     return this.#sent ?? unwrapMessages(this.#view.inFlight.values());
   }
 
-  findSyncedLog(ref: NodeRef): readonly unknown[] | undefined {
-    return this.#view.findSyncedLog?.(ref);
+  findSyncedLog(node: NodeId): readonly unknown[] | undefined {
+    return this.#view.findSyncedLog?.(node);
+  }
+
+  findDamagedIncarnation(node: NodeId): number {
+    return this.#view.findDamagedIncarnation?.(node) ?? 0;
   }
 
   get atUs(): number {

@@ -54,7 +54,7 @@ class Cluster {
   readonly #driver: Driver;
   readonly #sentNames = new Set<string>();
 
-  constructor(name: string, options: Config['options'] = {}) {
+  constructor(name: string, options: Config['options'], wire = WIRE) {
     const protocol = (this.#protocol = loadProtocol(name) as Protocol);
     const step: typeof protocol.machine.step = (s, input, nowUs, out) => {
       Object.assign(work, { rows: 0, bytes: 0 });
@@ -65,7 +65,7 @@ class Cluster {
     const timing = scaledTiming(protocol);
     this.world = new World(
       { ...protocol, machine: { ...protocol.machine, step } },
-      { nodes: 3, timing, options, bugs: [], seed: 1, keys: [], wire: WIRE },
+      { nodes: 3, timing, options, bugs: [], seed: 1, keys: [], wire },
       { checkEvery: 0, history: false, record: false },
     );
     this.#driver = new Driver(this.world, new Network(4, RELIABLE_LINK, random(1)));
@@ -118,7 +118,9 @@ class Cluster {
 }
 
 function measure(name: string, keys: number): Cluster['most'] {
-  const cluster = new Cluster(name, { checkpointBytes: 0 });
+  // A step of Hermes or CRAQ hashes up to 4 MiB, which must be less than the small store has.
+  const valueBytes = name === 'hermes' || name === 'craq' ? 600 : WIRE.valueBytes;
+  const cluster = new Cluster(name, { checkpointBytes: 0 }, { ...WIRE, valueBytes });
   cluster.write(0, keys, 0);
   cluster.checkpoints = 0;
   // Hermes and CRAQ write a checkpoint when the log has twice the size of the data.

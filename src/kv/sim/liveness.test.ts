@@ -20,11 +20,26 @@ const TIMEOUT = { timeout: 60_000 + 20_000 * SEEDS };
 test.each([
   ['evict-last-copies', 151, /could not be read/],
   ['ignore-slow-member', 33, /^stall/],
-  ['trust-unsteady-member', 197, /^eviction/],
   ['majority-of-acceptors', 101, /could not be read/],
 ])('the liveness test detects the bug %s', async (bug, seed, violation) => {
   expect(await findViolation('hermes', seed, [bug], IN_MEMORY)).toMatch(violation);
   expect(await findViolation('hermes', seed, [], IN_MEMORY)).toBeUndefined();
+});
+
+test('a link at the limit of the round trip evicts a healthy node only with a bug', async () => {
+  const listEvicted = async (bugs: string[]): Promise<string[]> => {
+    const evicted = new Set<string>();
+    for (let seed = 1; seed <= 4; seed++) {
+      const setup = { protocol: load('hermes'), size: 3, seed, bugs, options: IN_MEMORY };
+      const trial = new FaultTrial(setup);
+      const params = { delayMs: 170, jitterMs: 60 };
+      await trial.run([{ ...slow('n1', ['n2', 'n3'], random(1)), params, fromMs: 0 }], 20_000);
+      for (const node of trial.evicted) evicted.add(node);
+    }
+    return [...evicted];
+  };
+  expect(await listEvicted([])).toEqual(['n1']);
+  expect(await listEvicted(['trust-unsteady-member'])).not.toEqual(['n1']);
 });
 
 test('hermes sweeps although a member has almost the longest round trip', async () => {

@@ -69,7 +69,7 @@ const HOST_BUG = 'M34';
 /** These bugs violate no invariant, and `liveness.test.ts` detects them. */
 const LIVENESS_BUGS = ['M42', 'M43', 'M44', 'M47'];
 /** `total-crashes.test.ts` detects these bugs. */
-const DURABILITY_BUGS = ['M48', 'M49', 'M50', 'M51'];
+const DURABILITY_BUGS = ['M48', 'M49', 'M50', 'M51', 'M52', 'M53'];
 const scripted = MEMBERSHIP_BUGS.filter(
   ({ id }) => !(id in SEARCHES) && ![HOST_BUG, ...LIVENESS_BUGS, ...DURABILITY_BUGS].includes(id),
 );

@@ -86,6 +86,11 @@ function executeStep(world: World, step: Step): boolean {
     case 'restart':
     case 'restart-empty':
       return world.restart(step.node, step.do === 'restart-empty');
+    case 'back-up':
+      return world.backUp(step.node);
+    case 'restore':
+    case 'truncate':
+      return world.damage(step) !== undefined;
     case 'admin':
       return world.admin(step.node, step.words);
     case 'add':

@@ -88,10 +88,10 @@ const MIN_RESPONSE_WAIT_US = 10_000_000;
 const NO_FILES = 'simulated nodes have no files; use disk:lose-unsynced, or a real runtime';
 
 /** Returns the faults that a simulated cluster supports. */
-export function simCapabilities({ name, members, hasLeader }: Protocol): Capabilities {
+export function simCapabilities({ name, members, hasLeader, repairsLogs }: Protocol): Capabilities {
   const lacking: Partial<Record<Requirement, string>> = {
     mountedDisks: NO_FILES,
-    dataFiles: NO_FILES,
+    ...(repairsLogs !== true && { dataFiles: NO_FILES }),
     shutdown: 'a simulated node has no graceful shutdown',
     upgrades: 'the simulator runs only one build',
     controllers: 'the simulator has no pods',
@@ -102,6 +102,7 @@ export function simCapabilities({ name, members, hasLeader }: Protocol): Capabil
   return {
     ...kinds,
     'disconnect:clients': NO_CLIENT_RESETS,
+    'corrupt:bitflip': NO_FILES,
     ...(!hasLeader && fromKeys(listLeaderShapes(simulated), () => `${name} has no leader`)),
   };
 }

@@ -53,8 +53,15 @@ export function createDriver(world: World, scenario: Scenario): Driver<LossyNetw
   return new Driver(world, createNetwork(scenario), createFsyncLatency(scenario));
 }
 
-export function scheduleFaults(driver: Driver<LossyNetwork>, scenario: Scenario): void {
-  for (const fault of scenario.disturbances) injectFault(driver, fault);
+/** The operations on the processes of the nodes. */
+type Processes = Record<'crash' | 'restart', (node: NodeId, flag?: boolean) => unknown>;
+
+export function scheduleFaults(
+  driver: Driver<LossyNetwork>,
+  scenario: Scenario,
+  processes: Processes = driver.world,
+): void {
+  for (const fault of scenario.disturbances) injectFault(driver, fault, processes);
 }
 
 /** Converts run options into the equivalent replay options. */
@@ -110,7 +117,11 @@ function createFsyncLatency({ seed, fsyncUs }: Scenario): (() => number) | undef
   return () => 1 + rng.below(fsyncUs);
 }
 
-function injectFault(driver: Driver<LossyNetwork>, fault: ScenarioFault): void {
+function injectFault(
+  driver: Driver<LossyNetwork>,
+  fault: ScenarioFault,
+  processes: Processes,
+): void {
   const { world, network } = driver;
   const untilUs = fault.atUs + fault.forUs;
   switch (fault.kind) {
@@ -122,8 +133,8 @@ function injectFault(driver: Driver<LossyNetwork>, fault: ScenarioFault): void {
       driver.at(fault.atUs, () => driver.stall(fault.node, untilUs));
       break;
     case 'crash':
-      driver.at(fault.atUs, () => world.crash(fault.node, fault.synced));
-      driver.at(untilUs, () => world.restart(fault.node, fault.empty));
+      driver.at(fault.atUs, () => processes.crash(fault.node, fault.synced));
+      driver.at(untilUs, () => processes.restart(fault.node, fault.empty));
       break;
     case 'admin':
       driver.at(fault.atUs, () => world.admin(fault.node, fault.words));

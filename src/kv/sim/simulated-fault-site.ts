@@ -15,6 +15,7 @@ import type { FaultFields } from '../../nemesis/selection.ts';
 import { all, fromSync, fromCallback, type Work } from '../../nemesis/work.ts';
 import type { Driver } from './driver.ts';
 import type { FaultyNetwork } from './faulty-network.ts';
+import { SimulatedLogs } from './simulated-logs.ts';
 import type { SimulatedMembers } from './simulated-members.ts';
 import type { SimulatedNodes } from './simulated-nodes.ts';
 
@@ -22,6 +23,7 @@ export class SimulatedFaultSite implements FaultSite {
   readonly members: SimulatedMembers;
   readonly links: LinkInjector;
   readonly programs: ProgramInjector;
+  readonly disks: SimulatedLogs;
   readonly #driver: Driver<FaultyNetwork>;
   readonly #nodes: SimulatedNodes;
 
@@ -31,6 +33,7 @@ export class SimulatedFaultSite implements FaultSite {
     this.members = members;
     this.links = createLinks(driver.network);
     this.programs = new SimulatedPrograms(driver, nodes);
+    this.disks = new SimulatedLogs(driver.world);
   }
 
   nodes(): readonly NodeName[] {
@@ -49,8 +52,8 @@ export class SimulatedFaultSite implements FaultSite {
     return fromSync(() => this.#nodes.statuses());
   }
 
-  serves(): Work<boolean> {
-    return fromSync(() => true); // This is never called, because simulated nodes report a status.
+  serves(node: NodeName): Work<boolean> {
+    return fromSync(() => this.#nodes.status(node)?.state === 'serving');
   }
 
   pause(node: NodeName, fault: number): Work<boolean> {

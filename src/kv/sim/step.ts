@@ -43,6 +43,10 @@ export type Action =
   | { readonly do: 'crash' | 'crash-synced'; readonly node: NodeId }
   /** The process restarts. With `restart-empty`, it has also lost its disk. */
   | { readonly do: 'restart' | 'restart-empty'; readonly node: NodeId }
+  /** The log is backed up, or the backup replaces the log of a stopped node. */
+  | { readonly do: 'back-up' | 'restore'; readonly node: NodeId }
+  /** The log of a stopped node loses a percentage of its entries. */
+  | { readonly do: 'truncate'; readonly node: NodeId; readonly percent: number }
   /** An admin command, such as `JOIN` or `LEAVE`, is sent to a node. */
   | { readonly do: 'admin'; readonly node: NodeId; readonly words: readonly string[] }
   /** A new node boots with the next free id. */
@@ -92,6 +96,8 @@ function formatAction(a: Action): string {
       return `admin ${nodeName(a.node)} ${a.words.join(' ')}`;
     case 'clock':
       return `clock ${nodeName(a.node)} ${a.change} ${a.by}`;
+    case 'truncate':
+      return `truncate ${nodeName(a.node)} ${a.percent}`;
     default:
       return `${a.do} ${nodeName(a.node)}`;
   }
@@ -142,6 +148,8 @@ function parseNodeAction(verb: string, rest: string): Action | undefined {
   if (verb === 'timer' && words.length > 0) return { do: 'timer', node, timer: words.join(' ') };
   if (verb === 'admin' && words.length > 0) return { do: 'admin', node, words };
   if (verb === 'clock') return parseClock(node, words);
+  if (verb === 'truncate' && /^\d+$/.test(words.join(' ')))
+    return { do: 'truncate', node, percent: Number(words[0]) };
   if (words.length > 0) return undefined;
   return NODE_VERBS.has(verb) ? { do: verb as 'durable', node } : undefined;
 }
@@ -159,6 +167,8 @@ const NODE_VERBS: ReadonlySet<string> = new Set([
   'crash-synced',
   'restart',
   'restart-empty',
+  'back-up',
+  'restore',
 ] satisfies Action['do'][]);
 
 function parseRequest(rest: string): Action | undefined {

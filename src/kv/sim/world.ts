@@ -105,11 +105,12 @@ export class World implements HostEnvironment {
     return this.#clocks.trueUs(node, us);
   }
 
-  findSyncedLog({ id, inc }: NodeRef): readonly unknown[] | undefined {
-    const host = this.hosts[id];
-    return host !== undefined && inc > host.wipedIncarnation
-      ? host.disk.syncedRecords()
-      : undefined;
+  findSyncedLog(node: NodeId): readonly unknown[] | undefined {
+    return this.hosts[node]?.disk.syncedRecords();
+  }
+
+  findDamagedIncarnation(node: NodeId): number {
+    return this.hosts[node]?.damagedIncarnation ?? 0;
   }
 
   /** Returns how far a clock has drifted ahead since the start, in µs. */
@@ -225,7 +226,7 @@ export class World implements HostEnvironment {
     this.#begin(host);
     if (empty) {
       host.disk.wipe();
-      host.wipedIncarnation = host.incarnation;
+      this.#markDamaged(host);
     }
     try {
       this.#boot(host);
@@ -236,6 +237,30 @@ export class World implements HostEnvironment {
     }
     this.#check(host.state);
     return true;
+  }
+
+  backUp(node: NodeId): boolean {
+    const host = this.hosts[node];
+    if (host === undefined) return false;
+    if (this.#record) this.#recordStep({ do: 'back-up', node });
+    this.#begin(host);
+    host.disk.backUp();
+    return true;
+  }
+
+  /** Rolls back the log of a stopped node. Returns the number of entries that it loses, or undefined if it is running. */
+  damage(action: Extract<Action, { do: 'back-up' | 'restore' | 'truncate' }>): number | undefined {
+    const host = this.hosts[action.node];
+    if (!host || host.up) return undefined;
+    if (this.#record) this.#recordStep(action);
+    this.#begin(host);
+    this.#markDamaged(host);
+    return action.do === 'truncate' ? host.disk.truncate(action.percent) : host.disk.restore();
+  }
+
+  #markDamaged(host: Host): void {
+    host.damagedIncarnation = host.incarnation;
+    this.#monitor?.event(host.id, { type: 'damage' });
   }
 
   /** Sends an admin command, in the protocol's syntax. */

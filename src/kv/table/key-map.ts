@@ -52,6 +52,15 @@ export class KeyMap<V> {
     return this.#layout.read(this.table, row);
   }
 
+  /** The table, for reading rows without copying them. */
+  get rows(): KeyTable {
+    return this.table;
+  }
+
+  findRow(key: Key): number {
+    return this.table.find(key);
+  }
+
   has(key: Key): boolean {
     return this.table.find(key) !== NO_ROW;
   }

@@ -96,6 +96,8 @@ export function replicaTarget(
     ...(protocol?.members !== undefined && { members: createMemberChanges(protocol.members) }),
     ...(protocol !== undefined && { survives: getFaultModel(protocol, options.options) }),
     dataFiles: ['log'],
+    ...(protocol?.repairsLogs === true &&
+      getFaultModel(protocol, options.options).data === 'disk' && { detectsCorruption: true }),
     faults: FAULTS,
     // The divergence check is available only for protocols whose replicas must converge.
     ...(protocol?.converges === true && {

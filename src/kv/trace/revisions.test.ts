@@ -25,6 +25,7 @@ const HASHES: Readonly<Record<string, readonly string[]>> = {
     '1105eeb00ac2e3c5',
     '7f1af1ab128dff9c',
     'fee1dfe7eff57ddd',
+    'eed523d14a957611',
   ],
   abd: ['c87bc7594cc5c079'],
   craq: [
@@ -33,6 +34,7 @@ const HASHES: Readonly<Record<string, readonly string[]>> = {
     '60cce41cf26fd2be',
     '60cce41cf26fd2be',
     'e342e27364e92790',
+    'd3661bda15885885',
   ],
   raft: [
     '87f8dc2bbd11eee4',

@@ -3,11 +3,13 @@
  * then on.
  */
 import type { NodeName } from '../../base/operation.ts';
+import type { Random } from '../../base/random.ts';
 import type { Damage } from '../disk-requests.ts';
 import { GROUPS } from '../draw.ts';
 import type { ActiveFault, FaultCoordinator, FaultSite } from '../fault-site.ts';
 import type { FaultKindSpec } from '../kind.ts';
 import { killNodes, requestDisks, requireDisks } from '../node-disks.ts';
+import type { Selection } from '../selection.ts';
 import { all, type Work } from '../work.ts';
 
 /** How long to wait for a damaged node to serve or to exit, and how often to check. */
@@ -28,22 +30,29 @@ export const corrupt: FaultKindSpec = {
   exclusionWord: 'disk',
   colors: ['#862e2e', '#e8a0a0'],
   costs: () => 'memory',
-  proof: { bytesDamaged: 1 },
+  proof: { bytesDamaged: 1, recordsLost: 1 },
   *begin(active, site, coordinator) {
     if (active.fault.shape !== 'stale') return yield* damage(active, site, coordinator);
     // The node keeps running during the fault, so that the copy is out of date when it is restored.
     yield* requestDisks(active, site, () => ({ op: 'copy', files: dataFiles(site) }));
     active.undo = function* () {
+      yield* coordinator.claim(active, active.nodes);
       yield* damage(active, site, coordinator);
       yield* active.undo();
     };
   },
   shapes: {
-    bitflip: { draw: GROUPS.minority },
-    truncate: { draw: GROUPS.minority },
-    stale: { draw: GROUPS.minority, mayBeIneffective: true },
+    bitflip: { draw: drawMinority },
+    truncate: { draw: drawMinority },
+    stale: { draw: drawMinority, mayBeIneffective: true },
   },
 };
+
+/** If a majority of the other nodes have the data, then every quorum includes an intact copy from which to repair. */
+function drawMinority(random: Random, nodes: readonly NodeName[]): Selection | undefined {
+  const selection = GROUPS.minority(random, nodes);
+  return selection && { ...selection, params: { survivors: Math.floor(nodes.length / 2) + 1 } };
+}
 
 function* damage(active: ActiveFault, site: FaultSite, coordinator: FaultCoordinator): Work<void> {
   yield* killNodes(active, site, coordinator);

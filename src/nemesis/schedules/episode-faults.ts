@@ -40,7 +40,8 @@ export function drawFault(
       percent: Math.max(1, Math.min(MAX_PERCENT, Math.round(percent * strength))),
     }),
     ...(KINDS[kind].usesRandomness && { seed: random.next() }),
-    ...(survivors !== undefined && durable && { survivors: 0 }),
+    // Data on disk survives every fault but file damage.
+    ...(survivors !== undefined && durable && kind !== 'corrupt' && { survivors: 0 }),
     // A third-party node may accept clients before it has voted or copied the data.
     ...(shape === 'rolling' &&
       external && { gapMs: Math.round(Math.max(failoverNs, durable ? 0 : REJOIN_NS) / 1e6) }),

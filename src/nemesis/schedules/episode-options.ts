@@ -31,17 +31,14 @@ export interface EpisodeOptions {
   readonly needsRejoinTime: boolean;
   /** If set, the system tolerates only one fault at a time, and may take this long to settle before each. */
   readonly settleNs: number | undefined;
-  /**
-   * Whether the faults ignore `settleNs` to keep a run short, because a removed replica takes seconds to rejoin. That is
-   * safe only for a store that logs its data and keeps a majority of copies by itself.
-   */
-  readonly overlapsRejoin: boolean;
   /** Whether faults must not overlap for another reason. */
   readonly isSerial: boolean;
   /** Whether the faults keep their planned times, because the run has its own load or orders them itself. */
   readonly isTimed: boolean;
   /** Whether all nodes crash after about a third of the episodes, and restart with the default settings. */
   readonly restarts: boolean;
+  /** Whether a late episode damages a file while all nodes crash. */
+  readonly damagesInOutage: boolean;
   /** If set, some episodes are catch-ups, or crash the leader under large values. */
   readonly scripts: ScriptOptions | undefined;
   /** The maintenance operations that disk errors and catch-ups may meet. */

@@ -50,6 +50,7 @@ interface Action {
 /** The actions that crash all nodes to restore the default settings, and that consist of two faults. */
 export const RESTART = 'restart without the knobs';
 const PAUSED_ISOLATION = 'isolation with a pause';
+const DAMAGE_IN_OUTAGE = 'file damage with a crash of all nodes';
 
 const MAX_FAULTS_PER_EPISODE = 3;
 /** The limit of the wait for the system to get busy, in failovers. */
@@ -93,7 +94,8 @@ export function buildEpisodes(random: Random, plan: EpisodePlan, options: Episod
       const moved = episodes.map((episode) =>
         episode.map((action) => ({ ...action, fault: aimed?.shift() ?? action.fault })),
       );
-      return addInserted(moved, shapes, own, i === 0, options);
+      const all = addInserted(moved, shapes, own, i === 0, options);
+      return i === 0 ? addDamage(random.split('damage'), all, plan, options) : all;
     },
   );
   if (recoveries) {
@@ -149,13 +151,11 @@ function drawEpisodes(
     const fault = { ...drawFault(random, shape, style, options, isRequired), ...trigger };
     // The next fault of the episode may then find the node in its recovery.
     const interrupts = fault.kind === 'kill' && durable && !isLast && !options.isTimed;
-    // The leader may still be rejoining, and each further fault would delay that.
-    const sparesLeader = options.overlapsRejoin && fault.kind === 'disk';
     return {
       fault: interrupts && !isRolling(fault) ? { ...fault, awaitsRestart: false } : fault,
       name: shape.pauses ? PAUSED_ISOLATION : shape.kind,
       isRequired,
-      seeksLeader: !sparesLeader && (isRequired || random.chance(variation.leaderQuarters, 4)),
+      seeksLeader: isRequired || random.chance(variation.leaderQuarters, 4),
     };
   };
   const isIncomplete = (): boolean => required.length > 0;
@@ -242,7 +242,7 @@ function addInserted(
   shapes: readonly Shape[],
   plan: EpisodePlan,
   isFirst: boolean,
-  { nodes, restarts, overlapsRejoin }: EpisodeOptions,
+  { nodes, restarts }: EpisodeOptions,
 ): Action[][] {
   const { inserted, isLimited } = plan;
   const afterRequired = 1 + episodes.findLastIndex((each) => each.some((one) => one.isRequired));
@@ -251,8 +251,6 @@ function addInserted(
   if (!isFirst || !crashes || !shapes.some((shape) => shape.kind === 'kill')) return all;
   // Waits leave time for only half of the episodes that fill a limit.
   const third = Math.floor(episodes.length / (isLimited ? 6 : 3));
-  // A system may delay the readmission of nodes that the handovers have removed repeatedly, until it restarts.
-  const preceding = overlapsRejoin ? 1 : third;
   const kind = hasAddedPowerLoss(plan) ? 'power' : 'kill';
   const crash = {
     ...nodeSelection(nodes, restarts ? { defaults: 1 } : {}),
@@ -261,11 +259,32 @@ function addInserted(
   } as const;
   const fault = { ...crash, id: 0, atNs: 0, forNs: RESTART_NS };
   const unscripted = all.findIndex(([first]) => first?.offsetNs === undefined);
-  all[Math.max(unscripted, preceding - 1, isLimited ? afterRequired - 1 : 0)]?.push({
+  all[Math.max(unscripted, third - 1, isLimited ? afterRequired - 1 : 0)]?.push({
     fault,
     name: restarts ? RESTART : kind,
   });
   return all;
+}
+
+/**
+ * A node that restarts alone is repaired by the others, so only a crash of all nodes shows whether it trusts its files.
+ * The episode comes late, because a damaged node may stop serving.
+ */
+function addDamage(
+  random: Random,
+  episodes: Action[][],
+  { isLimited }: EpisodePlan,
+  options: EpisodeOptions,
+): Action[][] {
+  if (!options.damagesInOutage) return episodes;
+  const shape = { kind: 'corrupt', shape: 'stale' } as const;
+  const drawn = drawFault(random, shape, { lengths: [1], strength: 1 }, options);
+  // No node reports its data during the crash, so the episode relies on its wait for the system to settle.
+  const params = { ...drawn.params, survivors: 0 };
+  const fault = { ...drawn, params, forNs: options.failoverNs };
+  const afterRequired = 1 + episodes.findLastIndex((each) => each.some((one) => one.isRequired));
+  const index = isLimited ? Math.max(afterRequired, Math.ceil(episodes.length / 3)) : Infinity;
+  return episodes.toSpliced(index, 0, [{ fault, name: DAMAGE_IN_OUTAGE }]);
 }
 
 /** Gives the actions of one sequence their times, their waits and their companions. */
@@ -276,8 +295,7 @@ function layOut(
   { fromNs, lengthNs, isLimited }: EpisodePlan,
   options: EpisodeOptions,
 ): Fault[] {
-  const { variation, failoverNs, intervalNs, isTimed } = options;
-  const settleNs = options.overlapsRejoin ? undefined : options.settleNs;
+  const { variation, failoverNs, intervalNs, isTimed, settleNs } = options;
   const endNs = isLimited ? fromNs + lengthNs : Infinity;
   const deadlineNs = Math.round(
     endNs - Math.min(END_FAILOVERS * failoverNs, MAX_END_SHARE * lengthNs),
@@ -352,7 +370,7 @@ function spareLastCopy(
 function expand(
   { fault, name, seeksLeader, offsetNs }: Action,
   number: number,
-  { leaders, fixedLeader }: EpisodeOptions,
+  { nodes: allNodes, leaders, fixedLeader }: EpisodeOptions,
 ): Fault[] {
   const { kind, shape, nodes } = fault;
   const isMovable =
@@ -369,6 +387,12 @@ function expand(
     ...(seeksLeader && isMovable && { leaders }),
   };
   const first = { ...fault, episode };
-  if (name !== PAUSED_ISOLATION) return [first];
-  return [first, { ...first, ...nodeSelection(nodes), kind: 'pause', accompanies: true }];
+  const companion = { ...first, accompanies: true } as const;
+  if (name === PAUSED_ISOLATION)
+    return [first, { ...companion, ...nodeSelection(nodes), kind: 'pause' }];
+  if (name !== DAMAGE_IN_OUTAGE) return [first];
+  // The file is restored when the fault ends, so the first half provides the updates that it then lacks.
+  const forNs = Math.ceil(fault.forNs / 2);
+  const crash = { kind: 'kill', shape: 'all', atNs: fault.atNs + forNs, forNs } as const;
+  return [first, { ...companion, ...nodeSelection(allNodes), ...crash }];
 }

@@ -63,13 +63,18 @@ describe('a plain run', () => {
     expect(plans.map(({ caveat }) => caveat).filter(Boolean)).toEqual([]);
   });
 
-  test.each<[PlanRequest, boolean]>([
-    [{}, false],
-    [{ options: ['durable=false'] }, true],
-    [{ timeLimitS: 120 }, true],
-  ])('of Hermes with %j waits for each replica to rejoin: %s', async (flags, waits) => {
-    const actions = listActions(await planOne(flags));
-    expect(actions.some(({ settleNs }) => settleNs !== undefined)).toBe(waits);
+  test.each<[PlanRequest, string[]]>([
+    [{}, ['corrupt', 'kill']],
+    [{ runtime: 'sim' }, ['corrupt', 'kill']],
+    [{ nemesis: ['corrupt,kill'] }, ['corrupt', 'kill']],
+    [{ nemesis: ['partition,kill'] }, []],
+    [{ options: ['durable=false'] }, []],
+    [{ protocol: 'raft' }, []],
+    [{ nodes: 2 }, []],
+  ])('with %j damages a file during a crash of all nodes by %j', async (flags, kinds) => {
+    const { faults } = await planOne(flags);
+    const damage = faults.filter(({ episode }) => episode?.action.startsWith('file damage'));
+    expect(damage.map(({ kind }) => kind)).toEqual(kinds);
   });
 
   test('has a full disk that accepts overwrites during the maintenance operation', async () => {

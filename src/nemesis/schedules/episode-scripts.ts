@@ -240,9 +240,7 @@ function drawBulkCrash(
     ...planBulk(draw, CRASH_BYTES),
     atNs: turn * Math.ceil(BRIEF * failoverNs),
     recoveryNs: WAIT_FAILOVERS * failoverNs,
-    // A crash at a disk step first waits for every node to recover, which `overlapsRejoin` avoids.
-    ...(scripts?.seesSteps &&
-      !draw.overlapsRejoin && { atStep: given({ step, stallMs: STALL_MS }) }),
+    ...(scripts?.seesSteps && { atStep: given({ step, stallMs: STALL_MS }) }),
   };
   return { fault, seeksLeader: true };
 }

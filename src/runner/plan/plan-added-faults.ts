@@ -45,6 +45,26 @@ export function listAddedFaults(
   });
 }
 
+/** Returns whether the system promises to survive file damage during a crash of all nodes, and the run may inject both. */
+export function mayDamageInOutage(
+  { mode }: PlanRequest,
+  context: PlanContext,
+  { usable, hasDefaults }: FaultSet,
+  nodes: readonly NodeName[],
+): boolean {
+  const { subject, capabilities, services } = context;
+  return (
+    subject.target.detectsCorruption === true &&
+    (hasDefaults || allowsShape(usable, { kind: 'corrupt', shape: 'stale' })) &&
+    allowsShape(usable, { kind: 'kill', shape: 'all' }) &&
+    capabilities.corrupt === true &&
+    declaresDurability(mode, context) &&
+    !keepsPlannedTimes(context) &&
+    services === undefined &&
+    nodes.length >= 3
+  );
+}
+
 /** Returns the options of the catch-ups and of the crashes under large values, or their obstacle. */
 export function planScriptOptions(
   request: PlanRequest,

@@ -25,7 +25,7 @@ import {
   keepsPlannedTimes,
   type PlanContext,
 } from './plan-context.ts';
-import { listAddedFaults, planScriptOptions } from './plan-added-faults.ts';
+import { listAddedFaults, mayDamageInOutage, planScriptOptions } from './plan-added-faults.ts';
 import { planFailover, planTimeUnit } from './plan-failover.ts';
 import { listOwnMaintenance } from './plan-maintenance.ts';
 import { explainNoMemberChanges, findReplicas, MIN_OPS_FOR_BOTH } from './plan-handovers.ts';
@@ -123,10 +123,11 @@ export function planEpisodes(
     // After handovers, each fault waits until every node serves again.
     needsRejoinTime: mayLoseData && (external || isTimed) && handovers?.data !== 'memory',
     settleNs: isFragile ? planSettleNs(failoverNs) : undefined,
-    overlapsRejoin: isFragile && real && durable && !external && request.timeLimitS === undefined,
     isSerial: intervalS !== undefined || nemesisAfter !== undefined,
     isTimed,
     restarts: omittedActions[RESTART] === undefined && !drawsAllKinds(preset),
+    damagesInOutage:
+      variation.hasBackground === true && mayDamageInOutage(request, context, faults, nodes),
     scripts: typeof scripts === 'string' ? undefined : scripts,
     maintenance: listOwnMaintenance(request, context),
     triggers: listTriggers(request, context),

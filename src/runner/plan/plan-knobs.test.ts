@@ -84,7 +84,7 @@ test.each(['cluster default', 'address 127.0.0.1:1', 'compose', 'kubernetes'])(
 );
 
 test.each([
-  ['hermes', ['checkpointBytes', 'chunkKeys', 'virtualIds']],
+  ['hermes', ['checkpointBytes', 'chunkKeys', 'readmitMs', 'virtualIds']],
   ['paxos', ['compact', 'compactRatio']],
   ['wpaxos', ['compact', 'handover']],
 ])('a run of %s keeps its algorithm and its fault tolerance', async (protocol, names) => {

@@ -27,17 +27,8 @@ export interface Chain {
  * tail.
  */
 export function buildChain(view: View, self: NodeRef): Chain {
-  const joinEpoch = ({ id }: NodeRef): number => view.gen[id] ?? view.epoch;
-  const byJoinOrder = (a: NodeRef, b: NodeRef): number =>
-    joinEpoch(a) - joinEpoch(b) || a.id - b.id;
-  const full = view.full.toSorted(byJoinOrder).map(({ id }) => id);
-  const order = [
-    ...full,
-    ...view.shadow
-      .toSorted(byJoinOrder)
-      .slice(0, 1)
-      .map(({ id }) => id),
-  ];
+  const full = orderByJoin(view, view.full);
+  const order = [...full, ...orderByJoin(view, view.shadow).slice(0, 1)];
   const position = order.indexOf(self.id);
   const members: (NodeRef | undefined)[] = [];
   for (const ref of [...view.full, ...view.shadow]) members[ref.id] = ref;
@@ -51,6 +42,11 @@ export function buildChain(view: View, self: NodeRef): Chain {
     after: position < 0 ? undefined : order[position + 1],
     members,
   };
+}
+
+export function orderByJoin(view: View, refs: readonly NodeRef[]): NodeId[] {
+  const joinEpoch = (id: NodeId): number => view.gen[id] ?? view.epoch;
+  return refs.map(({ id }) => id).toSorted((a, b) => joinEpoch(a) - joinEpoch(b) || a - b);
 }
 
 /** Returns the display name of a node's role in the chain. */

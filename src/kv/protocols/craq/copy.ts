@@ -5,106 +5,144 @@
  * must be kept, but the tail may lack them, so they must not be read. They stay *unconfirmed* until the node has been
  * promoted and has asked its predecessor, or has become the head (CQ-16).
  */
-import type { Key, NodeId, NodeRef } from '../../../base/operation.ts';
-import { advanceTransfer, nextChunk, sendChunk } from '../state-transfer.ts';
-import type { Chain } from './chain.ts';
+import { sameBytes } from '../../../base/memory.ts';
+import type { Key, NodeId } from '../../../base/operation.ts';
+import { ITEM_OVERHEAD_BYTES } from '../batching.ts';
+import type { RowHash } from '../transfer/row-hash.ts';
+import type { DataTransfer } from '../transfer/rules.ts';
+import { orderByJoin } from './chain.ts';
 import { logChange } from './log-entries.ts';
-import type { CopiedKey, Copy, CopyRequest, Draft, DraftedKey } from './messages.ts';
-import { type Core, cleanVersion, newestVersion } from './state.ts';
-import { acceptUpdate } from './updates.ts';
-import { type Update, compareVersions, formatKeyVersion } from './version.ts';
-
-export const COPY_TIMER = 'copy';
+import { CHUNK_ITEM, type ChunkItem } from './messages.ts';
+import { clearKey, findLatestVersion } from './stale-keys.ts';
+import {
+  type Core,
+  addDirty,
+  cleanVersion,
+  listUnconfirmed,
+  newestVersion,
+  readRowVersion,
+} from './state.ts';
+import { acceptUpdate, markTaken } from './updates.ts';
+import { INITIAL_VERSION, compareLineages, compareVersions, formatKeyVersion } from './version.ts';
 
 /** The maximum number of keys in one chunk of a state transfer. */
 const CHUNK_KEYS = 512;
 /** A draft may have to be copied a second time, so a tail that is merely busy gets several attempts. */
 export const COPY_ATTEMPTS = 3;
 
-/** Starts, continues or ends the state transfer after a view change. */
-export function updateTransfer(s: Core, chain: Chain): void {
-  if (chain.head === s.self.id) adoptUnconfirmed(s);
-  const mustCopy = chain.full ? s.unconfirmed.size > 0 : chain.order.at(-1) === s.self.id;
-  if (!mustCopy) return endTransfer(s);
-  if (s.copying === undefined || (chain.full && s.copying.done))
-    s.copying = { cursor: null, done: false, keys: 0, of: 0, skipped: 0, timeouts: 0 };
-  Object.assign(s.copying, { skipped: 0, timeouts: 0 });
-  requestChunk(s);
+export const CRAQ_TRANSFER: DataTransfer<Core, ChunkItem, never> = {
+  item: CHUNK_ITEM,
+  ordersAllVersions: true,
+  getTable: ({ store }) => store,
+  findRow: ({ store }, key) => store.findRow(key),
+  getChunkKeys: () => CHUNK_KEYS,
+  orderMembers: (view) => orderByJoin(view, view.full),
+  listSources(s) {
+    const attempts = Number(s.config.options['copyAttempts'] ?? COPY_ATTEMPTS);
+    return { ids: listSources(s), attempts: attempts || Infinity };
+  },
+
+  hashRow,
+  // A successor would take the unconfirmed versions for dirty ones.
+  maySend: ({ chain, unconfirmed }, to) =>
+    unconfirmed.size === 0 || to === chain?.head || !isFull(chain, to),
+  readItem,
+  countBytes: ({ value, updates }) =>
+    updates.reduce(
+      (sum, update) => sum + ITEM_OVERHEAD_BYTES + (update.value?.length ?? 0),
+      value?.length ?? 0,
+    ),
+  listGroups: () => [],
+
+  compare: (s, item) => compareLineages(getLatest(item), findLatestVersion(s, item.key)),
+  provesLoss: (s, { key, version }) => compareLineages(version, findLatestVersion(s, key)) > 0,
+  holdsCommitted: (s, key, item) =>
+    compareLineages(cleanVersion(s, key).version, item ? getLatest(item) : INITIAL_VERSION) > 0,
+  merge,
+  replace,
+  announceRow() {},
+  adoptGroups() {},
+  endMirror() {},
+  endCopy(s) {
+    if (s.chain?.full === true) for (const key of s.unconfirmed.keys()) dropUnconfirmed(s, key);
+  },
+};
+
+/** The shadow in the chain may ask any member, and a full member asks its predecessor to confirm a draft. */
+function listSources({ chain, self, unconfirmed }: Core): NodeId[] {
+  if (chain?.before === undefined) return [];
+  if (chain.full) return unconfirmed.size > 0 ? [chain.before] : [];
+  return chain.order.filter((id) => id !== self.id).toReversed();
 }
 
-function endTransfer(s: Core): void {
-  s.copying = undefined;
-  for (const key of s.unconfirmed.keys()) dropUnconfirmed(s, key);
-  s.out.cancelTimer(COPY_TIMER);
+function isFull(chain: Core['chain'], id: NodeId): boolean {
+  return chain?.view.full.some((ref) => ref.id === id) === true;
+}
+
+function getLatest(item: ChunkItem): ChunkItem['version'] {
+  return (item.updates.at(-1) ?? item).version;
+}
+
+function hashRow(s: Core, row: number, hash: RowHash): boolean {
+  const { store, dirty, unconfirmed } = s;
+  const table = store.rows;
+  if (table.isFree(row)) return false;
+  const key = table.borrowKey(row);
+  const name = dirty.size + unconfirmed.size > 0 ? String(key) : undefined;
+  const isBusy = name !== undefined && (dirty.has(name) || unconfirmed.has(name));
+  const { n, epoch } = readRowVersion(table, row);
+  if (n === 0 && !isBusy) return false;
+  hash.begin(key);
+  hash.addNumber(n);
+  hash.addNumber(epoch);
+  hash.addBytes(table.borrowValue(row));
+  // A key with further versions is always transferred.
+  if (isBusy) hash.addNumber(s.self.id);
+  return true;
+}
+
+function readItem(s: Core, row: number, to: NodeId): ChunkItem | undefined {
+  const key = s.store.keyAt(row);
+  if (key === undefined) return undefined;
+  const { chain } = s;
+  // The tail sends its newest versions even if they are dirty, because the previous tail may have committed them.
+  if (chain?.tail === s.self.id && s.unconfirmed.size === 0 && !isFull(chain, to)) {
+    const { version, value } = newestVersion(s, key);
+    return { key, version, value, updates: [] };
+  }
+  const { version, value } = cleanVersion(s, key);
+  const updates = [...(s.dirty.get(key)?.updates ?? []), ...listUnconfirmed(s, key)];
+  return { key, version, value, updates };
+}
+
+function merge(s: Core, item: ChunkItem): void {
+  storeClean(s, item);
+  if (s.chain?.full === true) confirmKey(s, item);
+  else keepUnconfirmed(s, item);
+}
+
+function replace(s: Core, key: Key, item: ChunkItem | undefined): void {
+  const { version, value } = cleanVersion(s, key);
+  const isSame =
+    compareVersions(version, item?.version ?? INITIAL_VERSION) === 0 &&
+    sameBytes(value, item?.value ?? null);
+  if (!isSame || s.dirty.has(key) || s.unconfirmed.has(key)) clearKey(s, key);
+  if (item === undefined) return;
+  if (s.chain !== undefined) return merge(s, item);
+  // No version reaches an heir through the chain, so those of its source need no confirmation.
+  storeClean(s, item);
+  for (const update of item.updates) {
+    markTaken(s, update.by);
+    addDirty(s, key, update);
+    logChange(s, { kind: 'dirty', key, update });
+  }
 }
 
 function dropUnconfirmed(s: Core, key: Key): void {
   if (s.unconfirmed.delete(key)) logChange(s, { kind: 'confirmed', key });
 }
 
-/** Repeats an unanswered request, and after several sends it to the next member up the chain. */
-export function onCopyTimer(s: Core): void {
-  const { copying, chain, config } = s;
-  const attempts = Number(config.options['copyAttempts'] ?? COPY_ATTEMPTS);
-  if (copying !== undefined && chain?.full === false && attempts > 0) {
-    copying.timeouts = (copying.timeouts + 1) % attempts;
-    if (copying.timeouts === 0) copying.skipped = (copying.skipped + 1) % chain.view.full.length;
-  }
-  requestChunk(s);
-}
-
-/** The request waits for the log position `after`, so that a copy cannot outrun the local disk. */
-function requestChunk(s: Core, after = s.log.commit(s.out)): void {
-  const { chain, copying } = s;
-  if (chain === undefined || copying === undefined || copying.done) return;
-  const source = chain.order[chain.order.indexOf(s.self.id) - 1 - copying.skipped] as NodeId;
-  s.out.send(source, { kind: 'COPY_REQ', epoch: chain.view.epoch, cursor: copying.cursor }, after);
-  s.out.setTimer(COPY_TIMER, s.config.timing.retransmitUs);
-}
-
-export function onCopyRequest(s: Core, from: NodeRef, { epoch, cursor }: CopyRequest): void {
-  const { chain } = s;
-  if (chain?.full !== true) return;
-  const request = { epoch, cursor, most: CHUNK_KEYS };
-  const isConfirmed = s.unconfirmed.size === 0;
-  if (chain.tail === s.self.id && isConfirmed) {
-    // The newest versions are sent even if they are dirty, because the previous tail may have committed them.
-    const chunk = nextChunk(s, s.store, request, (key): CopiedKey => {
-      const { version, value } = newestVersion(s, key);
-      return { key, version, value };
-    });
-    sendChunk<Copy>(s, from.id, { kind: 'COPY', epoch, ...chunk });
-  } else if (isConfirmed || !chain.view.full.some(({ id }) => id === from.id)) {
-    const chunk = nextChunk(s, s.store, request, (key) => draftKey(s, key));
-    sendChunk<Draft>(s, from.id, { kind: 'DRAFT', epoch, ...chunk });
-  }
-}
-
-function draftKey(s: Core, key: Key): DraftedKey {
-  const { version, value } = cleanVersion(s, key);
-  const updates = [...(s.dirty.get(key)?.updates ?? []), ...listUnconfirmed(s, key)];
-  return { key, version, value, updates };
-}
-
-export function onCopy(s: Core, _from: NodeRef, m: Copy | Draft): void {
-  const { copying, chain } = s;
-  if (copying === undefined || copying.done || m.cursor !== copying.cursor) return;
-  // The next chunk may be in transit while this one is synced.
-  const after = s.log.commit(s.out);
-  for (const item of m.items) {
-    storeClean(s, item);
-    if ('updates' in item) (chain?.full === true ? confirmKey : keepUnconfirmed)(s, item);
-  }
-  advanceTransfer(copying, m);
-  s.counters.chunksReceived++;
-  copying.timeouts = 0;
-  if (chain?.full === true && (m.done || s.unconfirmed.size === 0)) return endTransfer(s);
-  if (!m.done) return requestChunk(s, after);
-  s.out.cancelTimer(COPY_TIMER);
-  s.hints.caughtUp();
-}
-
-function storeClean(s: Core, { key, version, value }: CopiedKey): void {
+function storeClean(s: Core, { key, version, value }: ChunkItem): void {
   if (compareVersions(version, newestVersion(s, key).version) <= 0) return;
   s.store.set(key, { version, value });
   logChange(s, { kind: 'stored', key, version, value });
@@ -112,7 +150,7 @@ function storeClean(s: Core, { key, version, value }: CopiedKey): void {
     s.out.event({ type: 'take', key, ts: formatKeyVersion(version), detail: { version, value } });
 }
 
-function keepUnconfirmed(s: Core, { key, version, value, updates }: DraftedKey): void {
+function keepUnconfirmed(s: Core, { key, version, value, updates }: ChunkItem): void {
   if (updates.length === 0) return;
   // A key that is absent from the store would be missing from this node's own drafts.
   if (!s.store.has(key)) {
@@ -124,25 +162,15 @@ function keepUnconfirmed(s: Core, { key, version, value, updates }: DraftedKey):
 }
 
 /** The predecessor holds every committed version, so its dirty ones replace those of the first draft. */
-function confirmKey(s: Core, { key, updates }: DraftedKey): void {
+function confirmKey(s: Core, { key, updates }: ChunkItem): void {
   dropUnconfirmed(s, key);
   for (const update of updates) acceptUpdate(s, key, update);
 }
 
 /** CQ-16: no other node can tell the head which of the versions were committed, so it commits them all. */
-function adoptUnconfirmed(s: Core): void {
+export function adoptUnconfirmed(s: Core): void {
   for (const key of [...s.unconfirmed.keys()].toSorted()) {
     for (const update of listUnconfirmed(s, key)) acceptUpdate(s, key, update);
     dropUnconfirmed(s, key);
   }
-}
-
-/** Lists the unconfirmed versions that follow the newest one. There are none if another head has written the key since. */
-function listUnconfirmed(s: Core, key: Key): readonly Update[] {
-  const draft = s.unconfirmed.get(key);
-  if (draft === undefined) return [];
-  const newest = newestVersion(s, key).version;
-  const versions = [draft.base, ...draft.updates.map(({ version }) => version)];
-  const position = versions.findIndex((version) => compareVersions(version, newest) === 0);
-  return position < 0 ? [] : draft.updates.slice(position);
 }

@@ -9,10 +9,12 @@ import type { MembershipMessage } from '../membership/messages.ts';
 import { reliableMembership } from '../membership/reliable-membership.ts';
 import type { MembershipCommand, MembershipState } from '../membership/state.ts';
 import { annotateEvent } from '../membership/annotate-event.ts';
+import { MEMBERSHIP_OPTIONS } from '../membership/timing.ts';
 import { withMembership } from '../membership/with-membership.ts';
 import type { Protocol } from '../protocol.ts';
 import { composeReplica } from '../replica.ts';
 import { scriptedMembership, type ScriptedCommand } from '../scripted-membership.ts';
+import { TRANSFER_KINDS } from '../transfer/messages.ts';
 import { CRAQ_BUGS } from './bugs.ts';
 import { COPY_ATTEMPTS } from './copy.ts';
 import { type CraqGhost, CRAQ_EXPLANATIONS } from './invariants.ts';
@@ -52,7 +54,7 @@ const COMMON = {
   annotate: annotateEvent,
   explainViolation: (invariant: string) => CRAQ_EXPLANATIONS[invariant],
   transfer: {
-    messageKinds: ['COPY_REQ', 'COPY', 'DRAFT'],
+    messageKinds: TRANSFER_KINDS,
     countUpdates: ({ core }: CraqState) => core.counters.versions,
   },
   countReusableBytes: ({ core }: CraqState) => core.store.freeBytes,
@@ -72,7 +74,7 @@ const COMMON = {
 const chain: Protocol<CraqState<undefined>, CraqMessage, DataRecord, ScriptedCommand, CraqGhost> = {
   ...COMMON,
   name: 'craq-chain',
-  revision: 3,
+  revision: 4,
   options: { ...COMMON.options, ...defineLogOptions(3, false) },
   about: 'the data path of craq, without membership',
   machine: composeReplica(CRAQ_DATA, scriptedMembership, false),
@@ -92,8 +94,8 @@ export const craq: Protocol<
   ...COMMON,
   ...withMembership(craqMessages, formatCraqMessage),
   name: 'craq',
-  revision: 5,
-  options: { ...COMMON.options, ...defineLogOptions(5, true) },
+  revision: 6,
+  options: { ...COMMON.options, ...MEMBERSHIP_OPTIONS, ...defineLogOptions(5, true) },
   survives: DURABLE_VIEWS,
   about: 'chain replication in which any node serves reads (USENIX ATC 2009)',
   machine: composeReplica(CRAQ_DATA, reliableMembership, true),

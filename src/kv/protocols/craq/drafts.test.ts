@@ -48,12 +48,12 @@ class Chain {
 
   /** Promotes the node if it has copied the data, removes it if it is a full member, and lets it join otherwise. */
   change(id: number): void {
-    const { self, copying } = this.core(id);
+    const { self, transfer } = this.core(id);
     const others = (refs: readonly NodeRef[]) => refs.filter((ref) => ref.id !== id);
     const full = others(this.view.full);
     const shadow = others(this.view.shadow);
     if (includesRef(this.view.shadow, self)) {
-      if (copying?.done === true) this.view = nextView(this.view, [...full, self], shadow);
+      if (transfer?.done === true) this.view = nextView(this.view, [...full, self], shadow);
     } else if (includesRef(this.view.full, self)) {
       if (full.length === 0) return;
       this.#send(id, { f: 'lease', untilUs: 0 });

@@ -2,7 +2,7 @@
 import type { View } from '../membership.ts';
 import { failure } from '../results.ts';
 import { buildChain } from './chain.ts';
-import { updateTransfer } from './copy.ts';
+import { adoptUnconfirmed } from './copy.ts';
 import { queryTail } from './reads.ts';
 import { type Core, respond, unavailableError } from './state.ts';
 import { submitToHead, retransmitDirty } from './updates.ts';
@@ -16,7 +16,7 @@ export function install(s: Core, view: View): void {
       key,
       waiters.filter(({ task }) => task.kind !== 'ask'),
     );
-  updateTransfer(s, s.chain);
+  if (s.chain.head === s.self.id) adoptUnconfirmed(s);
   retransmit(s);
 }
 
@@ -27,7 +27,7 @@ function retransmit(s: Core): void {
   for (const [nth, pending] of s.updates) if (!pending.placed) submitToHead(s, nth, pending);
 }
 
-/** Fails all pending requests and discards all data after this node has been removed from the view. */
+/** Fails all pending requests and discards the data in memory after this node has been removed from the view. */
 export function stop(s: Core): void {
   s.leaseUntilUs = 0;
   s.chain = undefined;
@@ -53,6 +53,4 @@ export function discardData(s: Core): void {
   ])
     collection.clear();
   s.woken = [];
-  s.copying = undefined;
-  s.listing = undefined;
 }

@@ -7,6 +7,7 @@ import type { GlobalState, InvariantTriggers } from '../machine.ts';
 import type { View } from '../membership.ts';
 import { M8_EXPLANATION } from '../membership/invariants.ts';
 import { SYNCED_LOG_EXPLANATION, checkSyncedLogs } from '../synced-logs.ts';
+import { isStaleKey } from './stale-keys.ts';
 import { type Core, cleanVersion, newCore, newestVersion } from './state.ts';
 import { CRAQ_STORAGE } from './storage.ts';
 import { type Version, compareVersions, formatKeyVersion, type VersionedValue } from './version.ts';
@@ -31,7 +32,7 @@ export const CRAQ_GHOST = plainGhost<CraqGhost>(
     CLEAN_GHOST.on(ghost.clean, node, event);
     if (event.type === 'install' || event.type === 'leave') {
       const { view } = event.detail as { readonly view: View };
-      if (view.epoch > (ghost.view?.epoch ?? 0)) ghost.view = view;
+      if (view.epoch >= (ghost.view?.epoch ?? 0)) ghost.view = view;
     }
     if (event.type !== 'query') return;
     const version = event.detail as Version;
@@ -46,12 +47,13 @@ export const CRAQ_INVARIANTS: Readonly<Record<string, CraqInvariant>> = {
   'chain-order': forEachKey(checkChainOrder),
   'nobody-behind': forEachKey(checkNoStaleNode),
   'current-tail': ({ ghost }) => ghost.staleQuery ?? undefined,
-  'synced-log': checkSyncedLogs<Core, CraqGhost>({
+  'synced-log': checkSyncedLogs<Core, CraqGhost, Version>({
     create: newCore,
     storage: CRAQ_STORAGE,
     findView: ({ view }) => view ?? undefined,
     listKeys: ({ clean }) => clean.keys(),
-    findMissing: findMissingVersion,
+    findRequired: ({ ghost }, key) => ghost.clean.get(key),
+    describeIfMissing,
   }),
 };
 
@@ -67,7 +69,9 @@ function forEachKey(
   return (world) => {
     const cores = world.nodes.map(({ core }) => core);
     for (const key of world.changes?.keys ?? listKeys(cores)) {
-      const violation = check(world, cores, key);
+      // What a node has recovered from its log counts only once it has been reconciled.
+      const current = cores.filter((s) => s.chain !== undefined && !isStaleKey(s, key));
+      const violation = check(world, current, key);
       if (violation !== undefined) return violation;
     }
     return undefined;
@@ -133,12 +137,10 @@ function checkNoStaleNode(world: CraqWorld, cores: readonly Core[], key: Key): s
   );
 }
 
-function findMissingVersion({ ghost }: CraqWorld, s: Core, key: Key): string | undefined {
-  const newest = ghost.clean.get(key);
+function describeIfMissing(_: CraqGhost, s: Core, key: Key, required: Version): string | undefined {
   const held = [newestVersion(s, key), ...(s.unconfirmed.get(key)?.updates ?? [])];
-  if (newest === undefined || held.some(({ version }) => compareVersions(version, newest) >= 0))
-    return undefined;
-  return formatKeyVersion(newest);
+  const isHeld = held.some(({ version }) => compareVersions(version, required) >= 0);
+  return isHeld ? undefined : formatKeyVersion(required);
 }
 
 /** A plain-language explanation of each invariant violation. */

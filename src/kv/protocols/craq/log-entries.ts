@@ -26,7 +26,9 @@ export type Entry =
     }
   | { readonly kind: 'confirmed'; readonly key: Key }
   /** An update that has created a version, so that no head may execute it again (CQ-14). */
-  | { readonly kind: 'taken'; readonly by: UpdateOrigin };
+  | { readonly kind: 'taken'; readonly by: UpdateOrigin }
+  /** The removal of all versions of a key, which a source does not have. */
+  | { readonly kind: 'cleared'; readonly key: Key };
 
 /** The order of the kinds is a stored format. */
 const CODECS: CodecsByKind<Entry> = {
@@ -36,6 +38,7 @@ const CODECS: CodecsByKind<Entry> = {
   unconfirmed: { key: LATIN1, base: KEY_VERSION, updates: list(UPDATE) },
   confirmed: { key: LATIN1 },
   taken: { by: ORIGIN },
+  cleared: { key: LATIN1 },
 };
 
 export const ENTRIES = byKind(CODECS);

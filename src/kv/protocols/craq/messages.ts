@@ -1,11 +1,17 @@
 /** The messages of CRAQ, with their text and binary formats. Each message is valid in one epoch only. */
 import { readCommand, readResult, writeCommand, writeResult } from '../../codec/command-codec.ts';
-import { BOOL, type Codec, LATIN1, UINT, list, nullable, struct } from '../../codec/codecs.ts';
+import { BOOL, type Codec, LATIN1, UINT, list, struct } from '../../codec/codecs.ts';
 import type { Key, Result } from '../../../base/operation.ts';
-import type { TransferChunk } from '../state-transfer.ts';
 import type { UpdateCommand } from '../evaluate.ts';
-import { RESULT, VALUE, messageCodec } from '../message-codec.ts';
+import { FIRST_FRAME, RESULT, VALUE, messageCodec } from '../message-codec.ts';
 import { formatResult, formatValue } from '../script/operation-syntax.ts';
+import {
+  KEY_OR_NULL,
+  type TransferMessage,
+  createTransferCodecs,
+  formatTransferMessage,
+} from '../transfer/messages.ts';
+import { type PreviousChunk, withPreviousTransfer } from '../transfer/previous-release.ts';
 import { ID } from '../view-codec.ts';
 import {
   type VersionedValue,
@@ -58,21 +64,11 @@ export interface VersionResponse extends EpochTagged {
   readonly id: number;
   readonly version: Version;
 }
-/** A joining node's request for the keys that follow `cursor`. */
-export interface CopyRequest extends EpochTagged {
-  readonly kind: 'COPY_REQ';
-  readonly cursor: Key | null;
-}
-export interface CopiedKey extends VersionedValue {
-  readonly key: Key;
-}
-export type Copy = EpochTagged & TransferChunk<CopiedKey> & { readonly kind: 'COPY' };
 /** A key's clean version, and the dirty ones that follow it. */
-export interface DraftedKey extends CopiedKey {
+export interface ChunkItem extends VersionedValue {
+  readonly key: Key;
   readonly updates: readonly Update[];
 }
-/** A chunk from a member other than the tail. */
-export type Draft = EpochTagged & TransferChunk<DraftedKey> & { readonly kind: 'DRAFT' };
 
 export type CraqMessage =
   | Forward
@@ -81,16 +77,16 @@ export type CraqMessage =
   | Clean
   | VersionQuery
   | VersionResponse
-  | CopyRequest
-  | Copy
-  | Draft;
+  | TransferMessage<ChunkItem, never>;
 
 export function formatCraqMessage(m: CraqMessage): string {
   const epoch = m.epoch > 1 ? ` epoch ${m.epoch}` : '';
+  if (m.kind === 'CHUNK_REQ' || m.kind === 'CHUNK')
+    return formatTransferMessage(m, formatItem) + epoch;
   return `${m.kind}${formatFields(m)}${epoch}`;
 }
 
-function formatFields(m: CraqMessage): string {
+function formatFields(m: Exclude<CraqMessage, TransferMessage>): string {
   switch (m.kind) {
     case 'FORWARD':
       return ` #${m.nth} ${m.command.f} ${m.command.key}`;
@@ -103,22 +99,15 @@ function formatFields(m: CraqMessage): string {
       return ` ${m.key} ${formatKeyVersion(m.version)}`;
     case 'ASK':
       return ` ${m.key}`;
-    case 'COPY_REQ':
-      return m.cursor === null ? '' : ` after ${m.cursor}`;
-    case 'COPY':
-    case 'DRAFT':
-      return ` ${m.items.map(formatCopiedKey).join(', ')}${m.done ? ' done' : ''}`;
   }
 }
 
-function formatCopiedKey(item: CopiedKey | DraftedKey): string {
-  const versions = [item, ...('updates' in item ? item.updates : [])];
+function formatItem(item: ChunkItem): string {
+  const versions = [item, ...item.updates];
   return `${item.key} ${versions.map(({ version }) => formatKeyVersion(version)).join(' dirty ')}`;
 }
 
-const CURSOR = nullable(LATIN1);
 const STORED_FIELDS = { key: LATIN1, version: KEY_VERSION, value: VALUE };
-const CHUNK_FIELDS = { next: CURSOR, done: BOOL, of: UINT };
 export const ORIGIN = struct<Update['by']>({ id: ID, inc: UINT, nth: UINT, floor: UINT });
 export const UPDATE = struct<Update>({
   version: KEY_VERSION,
@@ -176,24 +165,37 @@ const FORWARD: Codec<Forward> = {
   },
 };
 
-export const craqMessages = messageCodec<CraqMessage>({
-  FORWARD,
-  TOLD: { epoch: UINT, nth: UINT, result: RESULT },
-  PUT,
-  CLEAN,
-  ASK: { epoch: UINT, key: LATIN1, id: UINT },
-  IS: { epoch: UINT, key: LATIN1, id: UINT, version: KEY_VERSION },
-  COPY_REQ: { epoch: UINT, cursor: CURSOR },
-  COPY: {
-    epoch: UINT,
-    cursor: CURSOR,
-    items: list(struct<CopiedKey>(STORED_FIELDS)),
-    ...CHUNK_FIELDS,
+export const CHUNK_ITEM = struct<ChunkItem>({ ...STORED_FIELDS, updates: list(UPDATE) });
+const NOTHING = struct<object>({});
+
+const PREVIOUS_REQUEST = 22;
+const PREVIOUS_COPY = 23;
+const PREVIOUS_DRAFT = 24;
+
+const CURRENT = messageCodec<CraqMessage>(
+  {
+    FORWARD,
+    TOLD: { epoch: UINT, nth: UINT, result: RESULT },
+    PUT,
+    CLEAN,
+    ASK: { epoch: UINT, key: LATIN1, id: UINT },
+    IS: { epoch: UINT, key: LATIN1, id: UINT, version: KEY_VERSION },
+    ...createTransferCodecs(CHUNK_ITEM, NOTHING as Codec<never>),
   },
-  DRAFT: {
-    epoch: UINT,
-    cursor: CURSOR,
-    items: list(struct<DraftedKey>({ ...STORED_FIELDS, updates: list(UPDATE) })),
-    ...CHUNK_FIELDS,
-  },
+  FIRST_FRAME,
+  [PREVIOUS_REQUEST, PREVIOUS_COPY, PREVIOUS_DRAFT],
+);
+
+function createPreviousCodec(
+  item: Codec<ChunkItem>,
+): Codec<Omit<PreviousChunk<ChunkItem, never>, 'groups'>> {
+  const fields = { next: KEY_OR_NULL, done: BOOL, of: UINT };
+  return struct({ epoch: UINT, cursor: KEY_OR_NULL, items: list(item), ...fields });
+}
+
+export const craqMessages = withPreviousTransfer(CURRENT, PREVIOUS_REQUEST, {
+  [PREVIOUS_COPY]: createPreviousCodec(
+    struct<ChunkItem>({ ...STORED_FIELDS, updates: { write() {}, read: () => [] } }),
+  ).read,
+  [PREVIOUS_DRAFT]: createPreviousCodec(CHUNK_ITEM).read,
 });

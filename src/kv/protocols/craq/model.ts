@@ -3,7 +3,7 @@ import { boundedModel } from '../model/bounded-model.ts';
 import type { Bounds } from '../model/bounds.ts';
 import { clientRequests } from '../model/clients.ts';
 import type { Model } from '../model/model.ts';
-import { viewsEnvironment } from '../model/views.ts';
+import { forgetProgress, viewsEnvironment } from '../model/views.ts';
 import type { Protocol } from '../protocol.ts';
 import type { CraqMessage } from './messages.ts';
 import type { CraqState } from './state.ts';
@@ -15,17 +15,15 @@ export function craqModel(protocol: Protocol, bounds: Bounds): Model {
     environment: viewsEnvironment<CraqState>(bounds, requests, {
       inspect: ({ core }) => ({
         self: core.self,
-        epoch: core.chain?.view.epoch ?? 0,
-        copied: core.copying?.done === true,
+        epoch: (core.chain ?? core.recovery)?.view.epoch ?? 0,
+        copied: core.transfer?.done === true,
         log: core.log,
       }),
       atOnce: false,
       promoteEarly: false,
     }),
     abstraction: {
-      normalize({ core }: CraqState) {
-        core.copying &&= { ...core.copying, keys: 0, of: 0 };
-      },
+      normalize: ({ core }: CraqState) => forgetProgress(core),
       // A message is valid in one epoch only, and epochs never decrease.
       isObsolete: (m: CraqMessage, { core }: CraqState) => m.epoch < (core.chain?.view.epoch ?? 0),
     },

@@ -3,9 +3,9 @@ import { fromCanonical, toCanonical } from '../../codec/canonical.ts';
 import { nodeName } from '../../../base/node-name.ts';
 import { type NodeRef, type Key } from '../../../base/operation.ts';
 import { dropMessage } from '../in-view.ts';
-import type { DataPathDefinition } from '../replica.ts';
+import type { DataPathDefinition } from '../data-path.ts';
 import { type Chain, buildChain, describeRole } from './chain.ts';
-import { COPY_TIMER, onCopyTimer, onCopy, onCopyRequest } from './copy.ts';
+import { CRAQ_TRANSFER } from './copy.ts';
 import { install, stop } from './install.ts';
 import { CRAQ_GHOST, CRAQ_INVARIANTS, CRAQ_TRIGGERS, type CraqGhost } from './invariants.ts';
 import { type CraqMessage, craqMessages } from './messages.ts';
@@ -23,7 +23,7 @@ export const CRAQ_DATA: DataPathDefinition<Core, CraqMessage, CraqGhost> = {
   handles: (message): message is CraqMessage => KINDS.has(message.kind),
   request: onRequest,
   message: onMessage,
-  timer: (core, timer) => (timer === COPY_TIMER ? onCopyTimer(core) : onTick(core)),
+  timer: onTick,
   gone: onGone,
   settle(core, input) {
     serveWaiting(core);
@@ -34,15 +34,13 @@ export const CRAQ_DATA: DataPathDefinition<Core, CraqMessage, CraqGhost> = {
   stop,
   serves: isOperational,
   storage: CRAQ_STORAGE,
-  status({ self, chain, copying, store, dirty, counters }) {
+  transfer: CRAQ_TRANSFER,
+  status({ self, chain, store, dirty, counters }) {
     const role = chain === undefined ? 'none' : describeRole(chain, self.id);
     return {
       role,
       // The head is reported as the leader because writes stop when it fails.
       ...(chain && { leader: chain.head }),
-      ...(copying && {
-        transfer: { keys: copying.keys, of: copying.of, progress: counters.chunksReceived },
-      }),
       keys: { V: store.size, dirty: dirty.size, all: store.size, present: store.present },
       facts: { place: role, ...(chain && { chain: chain.order.map(nodeName).join(' ') }) },
       counters: { ...counters },
@@ -50,7 +48,8 @@ export const CRAQ_DATA: DataPathDefinition<Core, CraqMessage, CraqGhost> = {
   },
   save(core, w) {
     const { config: _, out: __, hints: ___, log: ____, ...state } = core;
-    const { listing: _listing, counters: _counters, chain, ...rest } = state;
+    const { transfer: _transfer, recovery: _recovery, digests: _digests, ...data } = state;
+    const { counters: _counters, chain, ...rest } = data;
     w.bytes(toCanonical({ view: chain?.view ?? null, ...rest }));
   },
   load(r, config, log) {
@@ -84,9 +83,9 @@ const HANDLERS: Handlers = {
   CLEAN: onClean,
   ASK: onVersionQuery,
   IS: onVersionResponse,
-  COPY_REQ: onCopyRequest,
-  COPY: onCopy,
-  DRAFT: onCopy,
+  // The replica routes these messages to the state transfer.
+  CHUNK_REQ() {},
+  CHUNK() {},
 };
 
 /** Handles a message only if it has the current epoch and its sender is a member of the current view. */

@@ -17,7 +17,7 @@ const TRANSCRIPT: ScriptDialect<CraqState> = {
     );
   },
   unseen: '0',
-  quietTimers: [...QUIET.quietTimers, 'tick', 'copy'],
+  quietTimers: [...QUIET.quietTimers, 'tick', 'transfer'],
   quietMessages: QUIET.quietMessages,
   runs: (timer) => timer.startsWith(MEMBERSHIP_TIMER),
 };

@@ -5,12 +5,11 @@
  */
 import type { Key, NodeId, Result } from '../../../base/operation.ts';
 import { KeyMap, type RowLayout } from '../../table/key-map.ts';
-import type { TransferProgress } from '../state-transfer.ts';
+import type { KeyTable } from '../../table/key-table.ts';
 import { DataLog } from '../data-log.ts';
 import type { UpdateCommand } from '../evaluate.ts';
 import { type DataPath, NO_HINTS, unavailableErrorFor } from '../in-view.ts';
 import { type Config, type Effects, NO_EFFECTS } from '../machine.ts';
-import type { Listing } from '../listing.ts';
 import type { Replica } from '../replica.ts';
 import type { Chain } from './chain.ts';
 import type { CraqMessage } from './messages.ts';
@@ -70,13 +69,6 @@ export interface DedupRecord {
   readonly results: Map<number, Result | null>;
 }
 
-export interface CopyProgress extends TransferProgress {
-  /** The number of members between this node and its source, which did not respond. */
-  skipped: number;
-  /** The number of consecutive requests that the source has not answered. */
-  timeouts: number;
-}
-
 /** The dirty versions of a key in a draft, and the clean one that they follow (CQ-15). */
 interface Unconfirmed {
   readonly base: Version;
@@ -98,14 +90,11 @@ export interface Core extends DataPath {
   /** The number of updates that clients have submitted to this node. */
   asked: number;
   readonly taken: Map<NodeId, DedupRecord>;
-  copying: CopyProgress | undefined;
   readonly unconfirmed: Map<Key, Unconfirmed>;
   /** The clean versions of the last node that are not durable yet, in the order of the log. Nothing may reveal them (P-3). */
   readonly unsynced: Map<Key, { readonly lsn: number; readonly version: Version }>;
   /** The local time at which the timer fires, or 0 if it is not armed. */
   tickUs: number;
-  /** The list of keys that this node is sending in a state transfer. It is not part of the saved state. */
-  listing: Listing | undefined;
   readonly counters: Record<Counter, number>;
   out: Effects<CraqMessage, never>;
 }
@@ -119,6 +108,7 @@ const COUNTERS = [
   'resends',
   'dropped',
   'versions',
+  'chunks',
   'chunksReceived',
 ] as const;
 type Counter = (typeof COUNTERS)[number];
@@ -128,16 +118,17 @@ export const UNWRITTEN: VersionedValue = { version: INITIAL_VERSION, value: null
 
 const LAYOUT: RowLayout<VersionedValue> = {
   fieldBytes: 16,
-  read: (table, row) => ({
-    version: { n: table.float(row, 0), epoch: table.float(row, 8) },
-    value: table.value(row),
-  }),
+  read: (table, row) => ({ version: readRowVersion(table, row), value: table.value(row) }),
   write(table, row, { version, value }) {
     table.setFloat(row, 0, version.n);
     table.setFloat(row, 8, version.epoch);
     table.setValue(row, value);
   },
 };
+
+export function readRowVersion(table: KeyTable, row: number): Version {
+  return { n: table.float(row, 0), epoch: table.float(row, 8) };
+}
 
 export function newStore(
   entries?: Iterable<readonly [Key, VersionedValue]>,
@@ -162,11 +153,12 @@ export function newCore(config: Config<CraqTiming>, inc: number, log = new DataL
     reads: new Map(),
     asked: 0,
     taken: new Map(),
-    copying: undefined,
+    transfer: undefined,
+    recovery: undefined,
+    digests: undefined,
     unconfirmed: new Map(),
     unsynced: new Map(),
     tickUs: 0,
-    listing: undefined,
     counters: Object.fromEntries(COUNTERS.map((name) => [name, 0])) as Record<Counter, number>,
     nowUs: 0,
     out: NO_EFFECTS,
@@ -181,6 +173,23 @@ export function cleanVersion(s: Core, key: Key): VersionedValue {
 /** Returns the newest version of a key on this node, whether clean or dirty. */
 export function newestVersion(s: Core, key: Key): VersionedValue {
   return s.dirty.get(key)?.updates.at(-1) ?? cleanVersion(s, key);
+}
+
+/** Lists the unconfirmed versions that follow the newest one. There are none if another head has written the key since. */
+export function listUnconfirmed(s: Core, key: Key): readonly Update[] {
+  const draft = s.unconfirmed.get(key);
+  if (draft === undefined) return [];
+  const newest = newestVersion(s, key).version;
+  const versions = [draft.base, ...draft.updates.map(({ version }) => version)];
+  const position = versions.findIndex((version) => compareVersions(version, newest) === 0);
+  return position < 0 ? [] : draft.updates.slice(position);
+}
+
+/** Makes a key unwritten. It keeps its row, to which a transfer refers. */
+export function forgetKey(s: Core, key: Key): void {
+  s.store.set(key, UNWRITTEN);
+  s.dirty.delete(key);
+  s.unconfirmed.delete(key);
 }
 
 export function addDirty(s: Core, key: Key, update: Update): void {
@@ -223,9 +232,7 @@ export function respond(s: Core, id: number, result: Result, after = 0): void {
 }
 
 /** Returns the error for a request that this node cannot serve. */
-export function unavailableError({ lost, chain, unconfirmed }: Core): Result {
-  return unavailableErrorFor(
-    chain && { ...chain, full: chain.full && unconfirmed.size === 0 },
-    lost,
-  );
+export function unavailableError(s: Core): Result {
+  const { chain, unconfirmed } = s;
+  return unavailableErrorFor(s, chain && { ...chain, full: chain.full && unconfirmed.size === 0 });
 }

@@ -4,7 +4,7 @@ import type { Key } from '../../../base/operation.ts';
 import type { DataStorage } from '../recovery.ts';
 import { discardData } from './install.ts';
 import { ENTRIES, type Entry, writeEntry } from './log-entries.ts';
-import { type Core, addDirty, newestVersion, takeClean } from './state.ts';
+import { type Core, addDirty, forgetKey, newestVersion, takeClean } from './state.ts';
 import { emitClean, markTaken } from './updates.ts';
 import { type Version, compareVersions } from './version.ts';
 
@@ -52,7 +52,7 @@ function redo(s: Core, r: Reader): void {
   }
 }
 
-/** The versions of a key only increase, so an entry has no effect on a row that a checkpoint wrote after it. */
+/** The versions of a key only increase until it is cleared, so an entry has no effect on a row that a checkpoint wrote after it. */
 function isNew(s: Core, key: Key, version: Version): boolean {
   return !s.store.has(key) || compareVersions(version, newestVersion(s, key).version) > 0;
 }
@@ -75,5 +75,7 @@ function redoEntry(s: Core, entry: Entry): void {
       return void s.unconfirmed.delete(entry.key);
     case 'taken':
       return markTaken(s, entry.by);
+    case 'cleared':
+      return forgetKey(s, entry.key);
   }
 }

@@ -5,6 +5,7 @@ import { resend } from '../machine.ts';
 import { failure } from '../results.ts';
 import { logChange, logClean } from './log-entries.ts';
 import type { Clean, Forward, Put, ForwardResult } from './messages.ts';
+import { isStaleKey, releaseIfStale } from './stale-keys.ts';
 import {
   type Core,
   type PendingUpdate,
@@ -143,6 +144,7 @@ function completeUpdate(s: Core, nth: number, result: Result, after: number): vo
 export function onPut(s: Core, from: NodeRef, m: Put): void {
   const { chain } = s;
   if (chain === undefined || chain.before !== from.id) return;
+  if (!releaseIfStale(s, m.key, m.version)) return;
   const { version } = cleanVersion(s, m.key);
   if (compareVersions(m.version, version) <= 0) {
     s.out.send(from.id, cleanMessage(s, m.key, version), s.log.commit(s.out));
@@ -199,7 +201,7 @@ function propagate(s: Core, key: Key, updates: readonly Update[], isRetry: boole
 /** Retransmits all dirty versions of a key to the successor. `isRetry` means that they were already sent in this epoch. */
 export function retransmitDirty(s: Core, key: Key, isRetry = false): void {
   const dirty = s.dirty.get(key);
-  if (dirty === undefined || s.config.bugs.has('not-sent-again')) return;
+  if (dirty === undefined || isStaleKey(s, key) || s.config.bugs.has('not-sent-again')) return;
   dirty.sentUs = s.nowUs;
   propagate(s, key, dirty.updates, isRetry);
 }

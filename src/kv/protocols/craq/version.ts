@@ -17,6 +17,14 @@ export function compareVersions(a: Version, b: Version): number {
   return a.n - b.n || a.epoch - b.epoch;
 }
 
+/**
+ * Compares versions from different logs. A head continues from every committed version, so a higher number of an earlier
+ * epoch was abandoned.
+ */
+export function compareLineages(a: Version, b: Version): number {
+  return a.epoch - b.epoch || a.n - b.n;
+}
+
 /** Formats a version as `3` in the first epoch, and as `3/2` in later ones. */
 export function formatKeyVersion({ n, epoch }: Version): string {
   return epoch > 1 ? `${n}/${epoch}` : String(n);

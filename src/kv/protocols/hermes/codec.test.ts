@@ -13,6 +13,7 @@ const head = {
 };
 const value = fc.option(fc.uint8Array({ maxLength: 300 }).map((bytes) => Buffer.from(bytes)));
 const cursor = fc.option(head.key);
+const range = { start: fc.nat(2 ** 30), end: fc.nat(2 ** 30) };
 const group = { epoch: head.epoch, ts: head.ts, serial: fc.nat() };
 const writes = fc
   .array(fc.tuple(head.key, head.key), { minLength: 1, maxLength: 30 })
@@ -36,11 +37,21 @@ const message: fc.Arbitrary<HermesMessage> = fc.oneof(
   fc.record({ kind: fc.constant('GROUP_INV' as const), ...group, writes }),
   fc.record({ kind: fc.constant('GROUP_ACK' as const), ...group, superseded: fc.nat(), claims }),
   fc.record({ kind: fc.constant('GROUP_VAL' as const), ...group, superseded: fc.nat() }),
-  fc.record({ kind: fc.constant('CHUNK_REQ' as const), epoch: head.epoch, cursor }),
+  fc.record({
+    kind: fc.constant('CHUNK_REQ' as const),
+    epoch: head.epoch,
+    start: range.start,
+    bits: fc.nat(24),
+    digests: fc.array(fc.maxSafeNat()),
+    lastKey: cursor,
+    isPrevious: fc.boolean(),
+  }),
   fc.record({
     kind: fc.constant('CHUNK' as const),
     epoch: head.epoch,
-    cursor,
+    ...range,
+    dataEpoch: head.epoch,
+    matches: fc.array(fc.record(range)),
     items: fc.array(
       fc.record({
         key: head.key,
@@ -52,8 +63,8 @@ const message: fc.Arbitrary<HermesMessage> = fc.oneof(
       }),
       { maxLength: 5 },
     ),
-    next: cursor,
-    done: fc.boolean(),
+    groups: fc.array(fc.record({ ts: head.ts, serial: fc.nat(), writes }), { maxLength: 2 }),
+    keyRange: fc.option(fc.record({ after: cursor, last: cursor })),
     of: fc.maxSafeNat(),
   }),
 );

@@ -5,14 +5,20 @@
 import type { BytesLike } from '../../../base/byte-view.ts';
 import { MAX_UINT_BYTES, type Reader, type Writer, writeUint } from '../../../base/bytes.ts';
 import type { KeyView } from '../../../base/key-view.ts';
-import { BOOL, type Codec, LATIN1, UINT, list, nullable, struct } from '../../codec/codecs.ts';
+import { BOOL, type Codec, UINT, list, struct } from '../../codec/codecs.ts';
 import { VERSION, messageCodec } from '../message-codec.ts';
 import type { MessageCodec } from '../protocol.ts';
+import { KEY_OR_NULL, type TransferMessage, createTransferCodecs } from '../transfer/messages.ts';
+import { type PreviousChunk, withPreviousTransfer } from '../transfer/previous-release.ts';
 import { REF } from '../view-codec.ts';
-import { type GroupWrites, WRITES, createGroupCodecs } from './group-messages.ts';
+import {
+  type GroupMessage,
+  type GroupWrites,
+  WRITES,
+  createGroupCodecs,
+} from './group-messages.ts';
 import type {
   Ack,
-  Chunk,
   ChunkItem,
   HermesMessage,
   Inv,
@@ -24,13 +30,11 @@ import type { MutableTs, Ts } from './timestamp.ts';
 const INV = 16;
 const ACK = 17;
 const VAL = 18;
-const CHUNK_REQ = 19;
-const CHUNK = 20;
+const PREVIOUS_CHUNK_REQ = 19;
+const PREVIOUS_CHUNK = 20;
 const RELEASE = 21;
 const POLL = 22;
 const FIRST_GROUP_KIND = 23;
-
-const CURSOR = nullable(LATIN1);
 
 const RMW = 1;
 const RESENT = 2;
@@ -48,10 +52,36 @@ export const TS: Codec<Ts> = {
   read: (r) => ({ v: VERSION.read(r), c: r.uint(), g: r.uint() }),
 };
 
-const GROUPS = messageCodec(createGroupCodecs(TS), FIRST_GROUP_KIND);
+export const CHUNK_ITEM: Codec<ChunkItem> = {
+  write(w, { key, ts, value, rmw, valid, lastWriter }) {
+    w.latin1(key);
+    TS.write(w, ts);
+    w.maybeBytes(value);
+    w.u8((rmw ? RMW : 0) | (valid ? VALID : 0));
+    REF.write(w, lastWriter);
+  },
+  read(r) {
+    const key = r.latin1();
+    const ts = TS.read(r);
+    const value = r.maybeCopiedBytes();
+    const flags = r.u8();
+    if (flags > (RMW | VALID)) r.failed = true;
+    const rmw = (flags & RMW) !== 0;
+    const valid = (flags & VALID) !== 0;
+    return { key, ts, value, rmw, valid, lastWriter: REF.read(r) };
+  },
+};
 
-export const hermesCodec: MessageCodec<HermesMessage> = {
-  kinds: ['INV', 'ACK', 'VAL', 'CHUNK_REQ', 'CHUNK', 'RELEASE', 'POLL', ...GROUPS.kinds],
+const GROUP = struct<GroupWrites>({ ts: TS, serial: UINT, writes: WRITES });
+
+/** The messages that have declarative formats. */
+const OTHERS = messageCodec<GroupMessage | TransferMessage<ChunkItem, GroupWrites>>(
+  { ...createGroupCodecs(TS), ...createTransferCodecs(CHUNK_ITEM, GROUP) },
+  FIRST_GROUP_KIND,
+);
+
+const CURRENT: MessageCodec<HermesMessage> = {
+  kinds: ['INV', 'ACK', 'VAL', 'unused', 'unused', 'RELEASE', 'POLL', ...OTHERS.kinds],
 
   encode(m, w) {
     switch (m.kind) {
@@ -66,17 +96,11 @@ export const hermesCodec: MessageCodec<HermesMessage> = {
         TS.write(w, m.ts);
         return m.kind === 'POLL' ? POLL : RELEASE;
       case 'CHUNK_REQ':
-        w.uint(m.epoch);
-        CURSOR.write(w, m.cursor);
-        return CHUNK_REQ;
       case 'CHUNK':
-        CHUNK_BODY.write(w, m);
-        if (m.groups !== undefined) GROUP_LIST.write(w, [...m.groups]);
-        return CHUNK;
       case 'GROUP_INV':
       case 'GROUP_ACK':
       case 'GROUP_VAL':
-        return GROUPS.encode(m, w);
+        return OTHERS.encode(m, w);
     }
   },
 
@@ -85,6 +109,22 @@ export const hermesCodec: MessageCodec<HermesMessage> = {
     return r.done() ? message : undefined;
   },
 };
+
+const PREVIOUS_CHUNK_BODY = struct<Omit<PreviousChunk<ChunkItem, never>, 'groups'>>({
+  epoch: UINT,
+  cursor: KEY_OR_NULL,
+  next: KEY_OR_NULL,
+  done: BOOL,
+  of: UINT,
+  items: list(CHUNK_ITEM),
+});
+
+export const hermesCodec = withPreviousTransfer(CURRENT, PREVIOUS_CHUNK_REQ, {
+  [PREVIOUS_CHUNK]: (r) => ({
+    ...PREVIOUS_CHUNK_BODY.read(r),
+    groups: r.at < r.end ? list(GROUP).read(r) : [],
+  }),
+});
 
 export function encodeKeyMessage(m: KeyMessage<BytesLike>, w: Writer): number {
   const { kind, ts } = m;
@@ -185,12 +225,8 @@ function read(kind: number, r: Reader): HermesMessage | undefined {
       return { kind: 'POLL', key: r.latin1(), epoch: r.uint(), ts: TS.read(r) };
     case VAL:
       return { kind: 'VAL', key: r.latin1(), epoch: r.uint(), ts: TS.read(r) };
-    case CHUNK_REQ:
-      return { kind: 'CHUNK_REQ', epoch: r.uint(), cursor: CURSOR.read(r) };
-    case CHUNK:
-      return readChunk(r);
     default:
-      return GROUPS.decode(kind, r);
+      return OTHERS.decode(kind, r);
   }
 }
 
@@ -214,44 +250,4 @@ function readInv(r: Reader): Inv {
   const rmw = (flags & RMW) !== 0;
   const isResent = (flags & RESENT) !== 0;
   return { kind: 'INV', key, epoch, ts, rmw, value, re: isResent };
-}
-
-const ITEM: Codec<ChunkItem> = {
-  write(w, { key, ts, value, rmw, valid, lastWriter }) {
-    w.latin1(key);
-    TS.write(w, ts);
-    w.maybeBytes(value);
-    w.u8((rmw ? RMW : 0) | (valid ? VALID : 0));
-    REF.write(w, lastWriter);
-  },
-  read(r) {
-    const key = r.latin1();
-    const ts = TS.read(r);
-    const value = r.maybeCopiedBytes();
-    const flags = r.u8();
-    if (flags > (RMW | VALID)) r.failed = true;
-    const rmw = (flags & RMW) !== 0;
-    const valid = (flags & VALID) !== 0;
-    return { key, ts, value, rmw, valid, lastWriter: REF.read(r) };
-  },
-};
-
-const CHUNK_BODY = struct<Omit<Chunk, 'kind' | 'groups'>>({
-  epoch: UINT,
-  cursor: CURSOR,
-  next: CURSOR,
-  done: BOOL,
-  of: UINT,
-  items: list(ITEM),
-});
-
-const GROUP_LIST = list(struct<GroupWrites>({ ts: TS, serial: UINT, writes: WRITES }));
-
-/** The groups follow the body only if there are any. */
-function readChunk(r: Reader): Chunk {
-  const chunk: Chunk = { kind: 'CHUNK', ...CHUNK_BODY.read(r) };
-  if (r.at >= r.end) return chunk;
-  const groups = GROUP_LIST.read(r);
-  if (groups.length === 0) r.failed = true;
-  return { ...chunk, groups };
 }

@@ -5,6 +5,7 @@ import type { Key } from '../../../base/operation.ts';
 import type { CommandLike } from '../../codec/borrowed-command.ts';
 import type { Input } from '../machine.ts';
 import type { Protocol } from '../protocol.ts';
+import { TRANSFER_KINDS } from '../transfer/messages.ts';
 import { explainViolation } from './explain-violation.ts';
 import { decodeInPlace, encodeKeyMessage } from './codec.ts';
 import { MAX_GROUP_WRITES } from './group-messages.ts';
@@ -40,7 +41,7 @@ export const COMMON = {
   explainViolation,
   inPlace: IN_PLACE,
   transfer: {
-    messageKinds: ['CHUNK_REQ', 'CHUNK'],
+    messageKinds: TRANSFER_KINDS,
     countUpdates: ({ core }: CoreHolder) => core.counters.commits + core.counters.adopted,
   },
   countReusableBytes: (s: CoreHolder) => s.core.keys.freeBytes,

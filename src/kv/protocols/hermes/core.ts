@@ -9,6 +9,7 @@ import type { NodeRef } from '../../../base/operation.ts';
 import { DataLog } from '../data-log.ts';
 import { type Config, NO_EFFECTS } from '../machine.ts';
 import { NO_HINTS, dropMessage } from '../in-view.ts';
+import { isStale } from '../transfer/mirror.ts';
 import { enabledBugs } from './bugs.ts';
 import { onAck, retransmit } from './coordinator.ts';
 import { onDeadline } from './deadlines.ts';
@@ -23,6 +24,7 @@ import { OpenRequests } from './open-requests.ts';
 import { resolveOptions } from './options.ts';
 import { KeyRecords } from './records.ts';
 import { onReplay, onRetry, settle } from './settle.ts';
+import { releaseIfStale } from './stale-keys.ts';
 import {
   COUNTERS,
   type Core,
@@ -33,7 +35,6 @@ import {
   getOrCreateRecord,
 } from './state.ts';
 import { ZERO, compareTs, compareVersions, copyTs } from './timestamp.ts';
-import { TRANSFER_TIMER, onChunk, onChunkRequest, onTransferTimer } from './transfer.ts';
 import { onTurnMessage, pollClaims } from './turns.ts';
 
 /** Creates a node that has no keys and is not in a view. */
@@ -67,7 +68,8 @@ export function newCore(
     groups: undefined,
     hold: 'none',
     transfer: undefined,
-    listing: undefined,
+    recovery: undefined,
+    digests: undefined,
     unsettled: [],
     roundTripUs: config.timing.roundTripUs,
     census: STATE_NAMES.map(() => 0),
@@ -91,7 +93,9 @@ function handle(
     case 'INV': {
       if (s.bugs['node-wide-version']) s.lastInv = copyTs(m.ts);
       const keyRecord = getOrCreateRecord(s, m.key);
-      if (!deferIfLocked(s, from, m, keyRecord)) onInv(s, installed, from, m, keyRecord);
+      if (deferIfLocked(s, from, m, keyRecord)) return;
+      if (s.transfer === undefined || releaseIfStale(s, keyRecord, m.ts, !m.re))
+        onInv(s, installed, from, m, keyRecord);
       return;
     }
     case 'ACK': {
@@ -114,9 +118,9 @@ function handle(
       return;
     }
     case 'CHUNK_REQ':
-      return onChunkRequest(s, installed, from, m);
     case 'CHUNK':
-      return onChunk(s, installed, from, m);
+      // The replica routes these messages to the state transfer.
+      return;
     case 'GROUP_INV':
       return onGroupInv(s, from, m);
     case 'GROUP_ACK':
@@ -146,8 +150,9 @@ function onBroadcastAck(
   m: Extract<HermesMessage, { kind: 'ACK' }>,
   existingRecord: KeyRecord | undefined,
 ): void {
-  if (usesEarlyValidation(s, false))
-    recordWitness(s, installed, existingRecord ?? getOrCreateRecord(s, m.key), m.ts, from.id);
+  if (!usesEarlyValidation(s, false)) return;
+  const rec = existingRecord ?? getOrCreateRecord(s, m.key);
+  if (!isStale(s, rec.row)) recordWitness(s, installed, rec, m.ts, from.id);
 }
 
 /** Handles a peer's message, or drops it unless both its epoch and its sender belong to the installed view. */
@@ -167,20 +172,13 @@ function resolveSender(
 ): NodeRef | undefined {
   const member = installed.members[from.id];
   if (member?.inc === from.inc && m.epoch === installed.view.epoch) return member;
-  const isStateTransfer = m.kind === 'CHUNK_REQ' || m.kind === 'CHUNK';
-  const anyEpoch =
-    s.bugs['epoch-not-checked'] || (isStateTransfer && s.bugs['chunk-from-old-epoch']);
-  return anyEpoch ? from : undefined;
+  return s.bugs['epoch-not-checked'] ? from : undefined;
 }
 
 /** Handles a data path timer. Timers for keys that no longer exist are ignored. */
 export function onTimer(s: Core, timer: string): void {
   if (timer === 'deadline') {
     onDeadline(s);
-    return;
-  }
-  if (timer === TRANSFER_TIMER) {
-    onTransferTimer(s);
     return;
   }
   if (timer === GROUP_TIMER) {

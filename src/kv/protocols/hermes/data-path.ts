@@ -24,7 +24,7 @@ export const hermesDataPath: Protocol<
 > = {
   ...COMMON,
   name: 'hermes-fixed',
-  revision: 7,
+  revision: 8,
   options: { ...COMMON.options, ...defineLogOptions(7, false) },
   about: 'the data path of hermes, without membership',
   machine: composeReplica(HERMES_DATA, scriptedMembership, false),

@@ -12,6 +12,7 @@ import type { ReplyDetail } from './responses.ts';
 import {
   type MembershipGhost,
   recordViolation,
+  forgetOtherViews,
   onChosen,
   onGrant,
   onLease,
@@ -93,6 +94,8 @@ export interface HermesGhost extends MembershipGhost {
   readonly ops: Map<string, GhostOp>;
   /** The epoch of the last sweep that any node has applied. */
   sweptIn?: number;
+  /** The nodes whose disks have been damaged. */
+  damaged?: NodeId[];
 }
 
 export const hermesGhost = plainGhost<HermesGhost>(
@@ -116,11 +119,12 @@ export function latestView(g: HermesGhost): View | undefined {
 }
 
 /**
- * Returns the view with the highest epoch. Views are only ever added, so the result is cached by the size of the map.
+ * Returns the view with the highest epoch. Views are rarely removed, so the result is cached by the size of the map.
  */
 export function highestView(views: ReadonlyMap<number, View>): View | undefined {
   const cacheEntry = highestViewCache.get(views);
-  if (cacheEntry?.of === views.size) return cacheEntry.view;
+  if (cacheEntry?.of === views.size && cacheEntry.view === views.get(cacheEntry.view?.epoch ?? 0))
+    return cacheEntry.view;
   const view = views.get(Math.max(0, ...views.keys()));
   highestViewCache.set(views, { of: views.size, view });
   return view;
@@ -199,7 +203,13 @@ const HANDLERS: Readonly<Record<string, Handler>> = {
     onView(g, view);
     g.nodes.set(node, { ref: self, epoch: 0, role: 'none' });
   },
-  chosen: onChosen,
+  damage(g, node) {
+    g.damaged = [...new Set(g.damaged).add(node)];
+  },
+  chosen(g, node, event) {
+    if (g.damaged !== undefined) forgetOtherViews(g, event.detail as View);
+    onChosen(g, node, event);
+  },
   grant: onGrant,
   relinquished: onGrant,
   lease: onLease,
@@ -212,7 +222,8 @@ const HANDLERS: Readonly<Record<string, Handler>> = {
   issue: onIssue,
   replay: onReplay,
   adopt(g, node, event) {
-    recordHeld(g, node, getGhostKey(g, event), event);
+    // An heir announces its versions when it installs a view.
+    if (g.nodes.get(node)?.role !== 'none') recordHeld(g, node, getGhostKey(g, event), event);
   },
   recover(g, node, event) {
     if (!isSwept(g, event.key as Key, parseTs(event.ts as string)))
@@ -289,7 +300,7 @@ function onIssue(g: HermesGhost, node: NodeId, event: ProtocolEvent): void {
     op?.attempts.push(event.ts as string);
     if (op !== undefined) precedingTs = maxTs(precedingTs, op.before);
   }
-  if (g.nodes.get(node)?.isHeir) forgetIfLost(key, node, event.ts as string);
+  if (g.nodes.get(node)?.isHeir) forgetIfLost(g, key, node, event.ts as string);
   recordUpdate(g, event, key, {
     ts,
     base,
@@ -301,12 +312,16 @@ function onIssue(g: HermesGhost, node: NodeId, event: ProtocolEvent): void {
   recordHeld(g, node, key, event);
 }
 
-/** An heir may reuse a timestamp that its predecessor issued but never synced, provided that no other node has seen it. */
-function forgetIfLost({ updates, held }: GhostKey, node: NodeId, ts: string): void {
+/**
+ * An heir may reuse a timestamp that its predecessor issued but never synced, provided that no other node has seen it. After
+ * damage, it suffices that no member holds it any more, which I2 checks.
+ */
+function forgetIfLost(g: HermesGhost, { updates, held }: GhostKey, node: NodeId, ts: string): void {
   const update = updates.get(ts);
   if (update === undefined || tookEffect(update)) return;
   const holders = [...held].filter(([, ranges]) => ranges.some((range) => range.ts === ts));
-  if (holders.every(([name]) => name.startsWith(`${node}/`))) updates.delete(ts);
+  const isUnseen = holders.every(([name]) => name.startsWith(`${node}/`));
+  if (isUnseen || g.damaged?.includes(node) === true) updates.delete(ts);
 }
 
 function onReplay(g: HermesGhost, node: NodeId, event: ProtocolEvent): void {

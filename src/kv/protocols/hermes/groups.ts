@@ -7,6 +7,7 @@ import type { KeyView } from '../../../base/key-view.ts';
 import { toDataView } from '../../../base/memory.ts';
 import type { Bytes, NodeRef } from '../../../base/operation.ts';
 import { resend } from '../machine.ts';
+import { isStale } from '../transfer/mirror.ts';
 import { isClosed, markClosed } from './closed-groups.ts';
 import { adoptVersion, onVal } from './follower.ts';
 import {
@@ -29,6 +30,7 @@ import { logClosedGroup, logGroup } from './log-entries.ts';
 import { type Inv, ReusableMessage } from './messages.ts';
 import { remove } from './queue.ts';
 import { emitEvent, respond } from './responses.ts';
+import { releaseIfStale } from './stale-keys.ts';
 import {
   type Core,
   type InstalledView,
@@ -99,6 +101,8 @@ export function onGroupInv(s: Core, from: NodeRef, m: GroupInv): void {
   const { epoch, ts, serial, writes } = m;
   const records = loadWrites(s, writes);
   if (records.some((rec) => deferIfLocked(s, from, m, rec))) return;
+  // T-4: only the source can tell whether a stale key has superseded its write.
+  if (s.transfer && records.some((rec) => isStale(s, rec.row) && s.compare(ts, rec.ts) < 0)) return;
   adoptGroup(s, from, m, records);
   const claims: GroupClaim[] = [];
   for (let index = 0; index < records.length; index++) {
@@ -115,12 +119,13 @@ export function adoptGroup(s: Core, from: NodeRef, m: GroupInv, records: KeyReco
   let adopted = 0;
   for (let index = 0; index < records.length; index++) {
     const rec = records[index] as KeyRecord;
+    if (s.transfer !== undefined) releaseIfStale(s, rec, m.ts, false);
     if (s.compare(m.ts, rec.ts) <= 0) continue;
     adoptWrite(s, from, m, index, rec);
     adopted |= 1 << index;
   }
   // A key can be Valid at this timestamp or a higher one only after the group has committed.
-  const hasCommitted = records.some((rec) => rec.state === 'V');
+  const hasCommitted = records.some((rec) => rec.state === 'V' && !isStale(s, rec.row));
   const isOpen = records[0]?.locks !== 0 && findGroup(s, m) !== undefined;
   const opens = !hasCommitted && !isOpen && !isClosed(getGroups(s).closed, m);
   if (opens) openGroup(s, m, m.writes, records);
@@ -197,8 +202,9 @@ function close(s: Core, group: Group, val: Pick<GroupVal, 'ts' | 'superseded'>):
 /** G-6: handles the timer by retransmitting or replaying the groups that have stayed open for a whole timeout. */
 export function onGroupTimer(s: Core): void {
   const { installed, groups } = s;
-  if (installed === undefined || groups === undefined) return;
+  if (groups === undefined) return;
   groups.isTimerArmed = groups.hasProbed = false;
+  if (installed === undefined) return;
   for (const group of groups.open) {
     const age = group.age++;
     if (age === 0 || (age > 2 && age % MAX_BACKOFF !== 0)) continue;

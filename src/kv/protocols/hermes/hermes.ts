@@ -9,6 +9,7 @@ import type { AcceptorRecord } from '../membership/codec.ts';
 import type { MembershipMessage } from '../membership/messages.ts';
 import { reliableMembership } from '../membership/reliable-membership.ts';
 import type { MembershipCommand, MembershipState } from '../membership/state.ts';
+import { MEMBERSHIP_OPTIONS } from '../membership/timing.ts';
 import { withMembership } from '../membership/with-membership.ts';
 import { HERMES_BUGS } from './bugs.ts';
 import { COMMON } from './common.ts';
@@ -48,8 +49,8 @@ export const hermes: Protocol<
   ...COMMON,
   ...withMembership(hermesCodec, formatMessage),
   name: 'hermes',
-  revision: 9,
-  options: { ...COMMON.options, ...defineLogOptions(9, true) },
+  revision: 10,
+  options: { ...COMMON.options, ...MEMBERSHIP_OPTIONS, ...defineLogOptions(9, true) },
   survives: DURABLE_VIEWS,
   about: 'any replica serves reads and writes (ASPLOS 2020)',
   machine: composeReplica(HERMES_DATA, reliableMembership, true),

@@ -4,6 +4,7 @@ import type { View } from '../membership.ts';
 import { failure } from '../results.ts';
 import { emitEvent, respond } from './responses.ts';
 import { restartUpdate } from './coordinator.ts';
+import { getGroups } from './group-state.ts';
 import { restartGroups } from './groups.ts';
 import {
   COUNTERS,
@@ -14,30 +15,33 @@ import {
   touch,
 } from './state.ts';
 import { inKeyOrder, isIdle } from './records.ts';
-import { enterGeneration } from './sweep.ts';
+import { adoptGeneration, enterGeneration } from './sweep.ts';
 import { ZERO } from './timestamp.ts';
-import { updateTransfer } from './transfer.ts';
 import { resetTurns } from './turns.ts';
 
 /** Installs a newer view that includes this node. */
 export function install(s: Core, view: View): void {
   const wasFull = s.installed?.full === true;
   const installed = deriveInstalled(s, view);
+  const hasRecovered = s.installed === undefined && s.gen !== 0;
+  // A shadow's deleted keys are compared like any others, and its groups may have been abandoned.
+  if (hasRecovered && !installed.full) adoptGeneration(s, installed.gen);
   enterGeneration(s, installed.gen);
-  if (s.installed === undefined && s.log.isEnabled) announceRecovered(s);
+  if (s.installed === undefined && s.log.isEnabled) beginIncarnation(s, installed);
   s.installed = installed;
   s.hold = 'none';
   s.eager = [];
-  s.listing = undefined;
   restartGroups(s, installed);
   const wasPromoted = installed.full && !wasFull;
   for (const rec of affectedKeys(s)) resetKey(s, installed, rec, wasPromoted);
-  updateTransfer(s, installed);
 }
 
-/** Tells the ghost state which versions an heir holds, and excludes the recovery from the counters. */
-function announceRecovered(s: Core): void {
+/** Excludes the recovery from the counters, and tells the ghost state which versions an heir holds. */
+function beginIncarnation(s: Core, { full, view, gen }: InstalledView): void {
   for (const name of COUNTERS) if (name !== 'dropped') s.counters[name] = 0;
+  if (!full) return;
+  // An heir keeps the generation, and its log may have lost serial numbers that the others remember.
+  if (view.epoch > gen) getGroups(s).lastSerial = (view.epoch - gen) * 2 ** 32;
   if (s.out.quiet === true) return;
   for (const key of s.keys.keys()) emitEvent(s, 'recover', s.keys.peek(key) as KeyRecord);
 }
@@ -101,7 +105,7 @@ function resetKey(s: Core, installed: InstalledView, rec: KeyRecord, wasPromoted
   touch(s, rec);
 }
 
-/** Fails all pending requests and discards all data after this node has been removed. */
+/** Fails all pending requests and discards the data in memory after this node has been removed. */
 export function stop(s: Core): void {
   s.leaseUntilUs = 0;
   for (const request of s.open.toArray()) {
@@ -128,8 +132,6 @@ export function discardData(s: Core, keepsKeys = false): void {
   s.groups = undefined;
   s.hold = 'none';
   s.eager = [];
-  s.transfer = undefined;
-  s.listing = undefined;
   s.eagerRunning = 0;
   s.unsettled.length = 0;
   s.census.fill(0);

@@ -7,6 +7,7 @@ import type { Bytes, Key } from '../../../base/operation.ts';
 import type { InvariantTriggers, Invariant, GlobalState } from '../machine.ts';
 import { sameBytes } from '../../../base/memory.ts';
 import { type View, includesRef } from '../membership.ts';
+import { isStale } from '../transfer/mirror.ts';
 import {
   type GhostKey,
   type HermesGhost,
@@ -19,7 +20,7 @@ import { grantName, refName } from './membership-ghost.ts';
 import type { HermesMessage, Inv } from './messages.ts';
 import { formatValue } from '../script/operation-syntax.ts';
 import { type Core, type KeyRecord, isOperational, stateName } from './state.ts';
-import { type Ts, ZERO, compareTs, formatTs } from './timestamp.ts';
+import { type Ts, ZERO, compareTs, copyTs, formatTs } from './timestamp.ts';
 
 /** Any state that contains a data path, such as that of a replica. */
 export interface CoreHolder {
@@ -132,17 +133,32 @@ function findLostUpdate(
   });
 }
 
-/** I16: returns a completed or Valid timestamp of the key that a node which has recovered from its log lacks. */
-export function findMissingUpdate(
+/** I16: returns the highest timestamp of the key that has completed or is Valid. */
+export function findRequiredTs(
   { ghost, nodes }: GlobalState<CoreHolder, unknown, HermesGhost>,
-  recovered: Core,
   key: Key,
-): string | undefined {
-  const valid = nodes.map(({ core }) => core.keys.peek(key)).filter((rec) => rec?.state === 'V');
-  const required = [ghost.keys.get(key)?.done ?? ZERO, ...valid.map((rec) => getTs(ghost, rec))];
-  const logged = getTs(ghost, recovered.keys.peek(key));
-  const missing = required.find((ts) => compareTs(logged, ts) < 0);
-  return missing && formatTs(missing);
+): Ts {
+  let required = ghost.keys.get(key)?.done ?? ZERO;
+  for (const { core } of nodes) {
+    const rec = core.keys.peek(key);
+    const isValid = rec?.state === 'V' && isCurrent(core, rec);
+    if (isValid && compareTs(getTs(ghost, rec), required) > 0) required = copyTs(rec.ts);
+  }
+  return required;
+}
+
+export function describeIfMissing(g: HermesGhost, s: Core, key: Key, ts: Ts): string | undefined {
+  const isMissing = !isSwept(g, key, ts) && compareTs(getTs(g, s.keys.peek(key)), ts) < 0;
+  return isMissing ? formatTs(ts) : undefined;
+}
+
+/** The invariants on keys ignore what a node has recovered from its log, until it has been reconciled. */
+function isCurrent(core: Core, rec: KeyRecord): boolean {
+  return !isRecovering(core) && !isStale(core, rec.row);
+}
+
+function isRecovering({ installed, log }: Core): boolean {
+  return installed === undefined && log.offers.length > 0;
 }
 
 /** I5: every Valid timestamp has been held by all members of some view. */
@@ -268,7 +284,8 @@ function findRecord(
   for (const { core } of changedNodes(world))
     for (const key of world.changes?.keys ?? core.keys.keys()) {
       const keyRecord = core.keys.peek(key);
-      const violation = keyRecord && check(keyRecord, core, world.ghost);
+      if (keyRecord === undefined || !isCurrent(core, keyRecord)) continue;
+      const violation = check(keyRecord, core, world.ghost);
       if (violation !== undefined) return violation;
     }
   return undefined;
@@ -315,7 +332,9 @@ function memoizeFullMembers(): MemberLookup {
   return (nodes, view) => {
     if (last?.[0] !== nodes || last[1] !== view)
       last = [nodes, view, nodes.filter(({ core }) => includesRef(view?.full ?? [], core.self))];
-    return last[2];
+    // An heir may lack updates until it has reconciled its log.
+    const isHeir = ({ core }: CoreHolder): boolean => isRecovering(core);
+    return last[2].some(isHeir) ? last[2].filter((node) => !isHeir(node)) : last[2];
   };
 }
 

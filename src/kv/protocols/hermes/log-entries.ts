@@ -15,6 +15,7 @@ export const ENTRY = {
   closedGroup: 3,
   generation: 4,
   closedRanges: 5,
+  mirror: 6,
 } as const;
 
 /** The flags of a version. */
@@ -44,8 +45,8 @@ export function writeGroup(w: Writer, group: GroupWrites, adopted: number, isOpe
   w.bool(isOpen);
 }
 
-export function writeGeneration(w: Writer, gen: number): void {
-  w.u8(ENTRY.generation);
+export function writeGeneration(w: Writer, entry: number, gen: number): void {
+  w.u8(entry);
   w.uint(gen);
 }
 

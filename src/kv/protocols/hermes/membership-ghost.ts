@@ -69,6 +69,13 @@ export function onView(g: MembershipGhost, view: View): void {
   g.views.set(view.epoch, view);
 }
 
+/** An acceptor whose disk was damaged may help to choose a second view for an epoch, which then replaces the first (P-14). */
+export function forgetOtherViews({ chosen, views }: MembershipGhost, view: View): void {
+  if (sameView(chosen.get(view.epoch) ?? view, view)) return;
+  for (const byEpoch of [chosen, views])
+    for (const epoch of byEpoch.keys()) if (epoch >= view.epoch) byEpoch.delete(epoch);
+}
+
 /** Checks invariants M1 and M3 when a node learns that a view was chosen. */
 export function onChosen(g: MembershipGhost, _node: NodeId, event: ProtocolEvent): void {
   const view = event.detail as View;

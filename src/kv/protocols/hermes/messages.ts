@@ -5,8 +5,8 @@
 import { type BytesLike, ByteView, retainBytes } from '../../../base/byte-view.ts';
 import { type KeyLike, KeyView } from '../../../base/key-view.ts';
 import type { Bytes, Key, NodeRef } from '../../../base/operation.ts';
-import type { TransferChunk } from '../state-transfer.ts';
 import { formatValue } from '../script/operation-syntax.ts';
+import { type TransferMessage, formatTransferMessage } from '../transfer/messages.ts';
 import { type GroupMessage, type GroupWrites, formatGroupMessage } from './group-messages.ts';
 import { type Ts, ZERO, copyTs, formatTs } from './timestamp.ts';
 
@@ -50,13 +50,6 @@ export interface Val extends KeyMessageHeader {
   readonly kind: 'VAL';
 }
 
-/** A joining node's request to a full member for the keys after `cursor`, or from the first key if `cursor` is null. */
-export interface ChunkRequest {
-  readonly kind: 'CHUNK_REQ';
-  readonly epoch: number;
-  readonly cursor: Key | null;
-}
-
 /** The state of one key as it is sent in a state transfer. */
 export interface ChunkItem {
   readonly key: Key;
@@ -68,21 +61,13 @@ export interface ChunkItem {
   readonly lastWriter: NodeRef;
 }
 
-export interface Chunk extends TransferChunk<ChunkItem> {
-  readonly kind: 'CHUNK';
-  readonly epoch: number;
-  /** The open groups that write any of the keys (G-5). The field is absent if there are none. */
-  readonly groups?: readonly GroupWrites[];
-}
-
 /** The messages that replicate an update. */
 export type KeyMessage<V = Bytes> = Inv<V> | Ack | Val;
 
 export type HermesMessage<V = Bytes> =
   | KeyMessage<V>
   | TurnMessage
-  | ChunkRequest
-  | Chunk
+  | TransferMessage<ChunkItem, GroupWrites>
   | GroupMessage;
 
 /**
@@ -118,10 +103,9 @@ export function retainMessage(m: HermesMessage<BytesLike>): HermesMessage {
 export function formatMessage(m: HermesMessage<BytesLike>): string {
   const epoch = m.epoch === 1 ? '' : ` epoch ${m.epoch}`;
   if ('serial' in m) return formatGroupMessage(m) + epoch;
-  const head =
-    'ts' in m
-      ? `${m.kind} ${String(m.key)} ${formatTs(m.ts)}`
-      : `${m.kind} after ${m.cursor ?? 'nothing'}`;
+  if (m.kind === 'CHUNK_REQ' || m.kind === 'CHUNK')
+    return formatTransferMessage(m, ({ key, ts }) => `${key} ${formatTs(ts)}`) + epoch;
+  const head = `${m.kind} ${String(m.key)} ${formatTs(m.ts)}`;
   switch (m.kind) {
     case 'INV':
       return `${head} =${formatValue(retainBytes(m.value))}${m.rmw ? ' rmw' : ''}${m.re ? ' again' : ''}${epoch}`;
@@ -130,9 +114,6 @@ export function formatMessage(m: HermesMessage<BytesLike>): string {
     case 'VAL':
     case 'RELEASE':
     case 'POLL':
-    case 'CHUNK_REQ':
       return head + epoch;
-    case 'CHUNK':
-      return `${head} ${m.items.length} keys${m.done ? ' done' : ''}${epoch}`;
   }
 }

@@ -5,7 +5,7 @@ import { boundedModel } from '../model/bounded-model.ts';
 import type { Bounds } from '../model/bounds.ts';
 import { clientRequests, modelKeys } from '../model/clients.ts';
 import type { Abstraction, Model } from '../model/model.ts';
-import { type ViewsState, viewsEnvironment } from '../model/views.ts';
+import { type ViewsState, forgetProgress, viewsEnvironment } from '../model/views.ts';
 import type { ScriptedCommand } from '../scripted-membership.ts';
 import type { HermesGhost } from './ghost.ts';
 import type { HermesMessage } from './messages.ts';
@@ -47,7 +47,7 @@ export function hermesModel(
     environment: viewsEnvironment<State>(bounds, updates, {
       inspect: ({ core }) => ({
         self: core.self,
-        epoch: core.installed?.view.epoch ?? 0,
+        epoch: (core.installed ?? core.recovery)?.view.epoch ?? 0,
         copied: core.transfer?.done === true,
         log: core.log,
         hold: core.hold,
@@ -96,7 +96,7 @@ function buildAbstraction(bounds: Bounds): Abstraction<State, HermesMessage> {
   const ignoresStaleMessages = !bounds.bugs.some((bug) => STALE_MESSAGE_BUGS.includes(bug));
   return {
     normalize({ core }) {
-      core.transfer &&= { ...core.transfer, keys: 0, of: 0 };
+      forgetProgress(core);
       // A `set` network can deliver a deferred message again at any time, and its copies would accumulate without limit.
       if (bounds.network === 'set')
         for (const group of core.groups?.open ?? []) group.deferred = [];

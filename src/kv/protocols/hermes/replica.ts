@@ -1,5 +1,6 @@
 /** Adapts the Hermes data path to the generic replica. */
-import type { DataPathDefinition, Replica } from '../replica.ts';
+import type { DataPathDefinition } from '../data-path.ts';
+import type { Replica } from '../replica.ts';
 import { checkSyncedLogs } from '../synced-logs.ts';
 import { onRequest } from './admission.ts';
 import { hermesCodec } from './codec.ts';
@@ -8,13 +9,20 @@ import { newCore, onMessage, onTimer } from './core.ts';
 import { onGone } from './deadlines.ts';
 import { type HermesGhost, hermesGhost, latestView } from './ghost.ts';
 import { install, stop } from './install.ts';
-import { INVARIANT_TRIGGERS, findMissingUpdate, hermesInvariants } from './invariants.ts';
+import {
+  INVARIANT_TRIGGERS,
+  describeIfMissing,
+  findRequiredTs,
+  hermesInvariants,
+} from './invariants.ts';
 import { type HermesMessage, ReusableMessage } from './messages.ts';
 import { loadCore, saveCore } from './save.ts';
 import { settle } from './settle.ts';
 import { type Core, STATE_NAMES, setValue, isOperational, getOrCreateRecord } from './state.ts';
 import { HERMES_STORAGE } from './storage.ts';
 import { checkDrained, holdUpdates, isSweepDue } from './sweep.ts';
+import type { Ts } from './timestamp.ts';
+import { HERMES_TRANSFER } from './transfer.ts';
 
 export type ReplicaState<S> = Replica<Core, S>;
 
@@ -42,13 +50,11 @@ export const HERMES_DATA: DataPathDefinition<Core, HermesMessage, HermesGhost> =
     checkDrained,
   },
   storage: HERMES_STORAGE,
-  status({ installed, transfer, census, keys, present, counters }) {
+  transfer: HERMES_TRANSFER,
+  status({ installed, census, keys, present, counters }) {
     const states = STATE_NAMES.map((name, i) => [name, census[i] as number]);
     return {
       role: installed === undefined ? 'none' : installed.full ? 'full' : 'shadow',
-      ...(transfer && {
-        transfer: { keys: transfer.keys, of: transfer.of, progress: counters.chunksReceived },
-      }),
       keys: { ...Object.fromEntries(states), all: keys.size, present },
       counters: { ...counters },
     };
@@ -58,12 +64,13 @@ export const HERMES_DATA: DataPathDefinition<Core, HermesMessage, HermesGhost> =
   ghost: hermesGhost,
   invariants: {
     ...hermesInvariants,
-    I16: checkSyncedLogs<Core, HermesGhost>({
+    I16: checkSyncedLogs<Core, HermesGhost, Ts>({
       create: newCore,
       storage: HERMES_STORAGE,
       findView: latestView,
       listKeys: ({ keys }) => keys.keys(),
-      findMissing: findMissingUpdate,
+      findRequired: findRequiredTs,
+      describeIfMissing,
     }),
   },
   concerns: INVARIANT_TRIGGERS,
@@ -78,6 +85,6 @@ function inheritKeys(former: Core, core: Core): void {
     const keyRecord = getOrCreateRecord(core, key);
     setValue(core, keyRecord, value);
     Object.assign(keyRecord, { ts, rmw, lastWriter });
-    emitEvent(core, 'adopt', keyRecord);
+    emitEvent(core, 'recover', keyRecord);
   }
 }

@@ -55,7 +55,7 @@ function emitReply(s: Core, id: number, result: Result): void {
 
 /** Returns the error for a request that this node cannot serve. */
 export function unavailableError(s: Core): Result {
-  return unavailableErrorFor(s.installed, s.lost);
+  return unavailableErrorFor(s, s.installed);
 }
 
 /** Completes a read with the current value. */

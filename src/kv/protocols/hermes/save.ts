@@ -14,7 +14,6 @@ import {
   RANDOM,
   UINT,
   list,
-  nullable,
   oneOf,
   struct,
 } from '../../codec/codecs.ts';
@@ -38,7 +37,6 @@ import {
   type Request,
   type SupersededVersion,
   type WitnessSet,
-  type Transfer,
   type Turns,
   type KeyWaiters,
   HOLDS,
@@ -77,7 +75,6 @@ export function saveCore(s: Core, w: Writer): void {
   );
   if (s.groups !== undefined) writeGroups(w, s, pendingRequests);
   writeList(w, s.eager, LATIN1.write);
-  writeMaybe(w, s.transfer, TRANSFER.write);
   if (s.bugs['node-wide-version']) TS.write(w, s.lastInv);
   if (s.log.isEnabled) writePositions(w, s);
 }
@@ -102,7 +99,6 @@ export function loadCore(r: Reader, config: Config<HermesTiming>, log: DataLog):
   if ((flags & HAS_GROUPS) !== 0) readGroups(r, s, requests);
   s.eager = readList(r, LATIN1.read);
   s.keys.storeIdle();
-  s.transfer = readMaybe(r, TRANSFER.read);
   if (s.bugs['node-wide-version']) s.lastInv = TS.read(r);
   s.gen = s.installed?.gen ?? 0;
   if (log.isEnabled) readPositions(r, s);
@@ -126,14 +122,6 @@ function readPositions(r: Reader, s: Core): void {
   s.awaitsSync = r.bool();
   for (const each of listWaiting(s)) each.lsn = r.uint();
 }
-
-const TRANSFER = struct<Transfer>({
-  cursor: nullable(LATIN1),
-  done: BOOL,
-  keys: UINT,
-  of: UINT,
-  attempts: UINT,
-});
 
 /** Encodes a time in µs, with a separate flag for `Infinity`. */
 const TIME: Codec<number> = {

@@ -8,14 +8,12 @@ import type { BytesLike } from '../../../base/byte-view.ts';
 import type { Random } from '../../../base/random.ts';
 import type { KeyLike } from '../../../base/key-view.ts';
 import type { Bytes, Key, NodeId, NodeRef, Result } from '../../../base/operation.ts';
-import type { TransferProgress } from '../state-transfer.ts';
 import type { CommandLike } from '../../codec/borrowed-command.ts';
 import type { DataPath } from '../in-view.ts';
 import { type Config, type Effects, cancelOwnedTimer } from '../machine.ts';
 import type { CompactResult } from '../results.ts';
 import type { View } from '../membership.ts';
 import type { HermesBugs } from './bugs.ts';
-import type { Listing } from '../listing.ts';
 import type { Groups } from './group-state.ts';
 import type { KeyRecord } from './key-record.ts';
 import type { HermesMessage, ReusableMessage } from './messages.ts';
@@ -174,14 +172,6 @@ export interface InstalledView {
   readonly rank: number;
 }
 
-/** The progress of a shadow's state transfer. */
-export interface Transfer extends TransferProgress {
-  /**
-   * The number of chunk requests that have timed out. After each timeout, the transfer switches to another full member.
-   */
-  attempts: number;
-}
-
 export const HOLDS = ['none', 'draining', 'drained'] as const;
 
 export interface Core extends DataPath {
@@ -213,10 +203,6 @@ export interface Core extends DataPath {
   groups: Groups | undefined;
   /** Whether a sweep holds back new updates until the next view, and whether the earlier ones are complete (D-3). */
   hold: (typeof HOLDS)[number];
-  /** The state transfer in progress, if this node is a shadow. */
-  transfer: Transfer | undefined;
-  /** The list of keys that this node is sending in a state transfer. It is not part of the saved state. */
-  listing: Listing | undefined;
   /** The keys that this step changed in a way that may unblock requests. */
   unsettled: KeyRecord[];
   /** The estimated round-trip time of local updates in µs, which is the base of the backoff. */

@@ -26,8 +26,7 @@ import {
 import { inKeyOrder } from './records.ts';
 import { settle } from './settle.ts';
 import { type Core, getOrCreateRecord, setState, setValue } from './state.ts';
-import { enterGeneration } from './sweep.ts';
-import { ownerOf } from './timestamp.ts';
+import { adoptGeneration, enterGeneration } from './sweep.ts';
 
 /** The approximate size of a version without its key and value. */
 const VERSION_BYTES = 10;
@@ -54,7 +53,7 @@ export const HERMES_STORAGE: DataStorage<Core> = {
 };
 
 function writeState({ gen, groups }: Core, w: Writer): void {
-  writeGeneration(w, gen);
+  writeGeneration(w, ENTRY.generation, gen);
   if (groups === undefined) return;
   w.u8(ENTRY.closedRanges);
   w.uint(groups.lastSerial);
@@ -88,6 +87,8 @@ function redoEntry(s: Core, r: Reader, data: DataView): void {
       // Only the keys that are in use may be loaded, as in the step that swept.
       settle(s);
       return enterGeneration(s, r.uint());
+    case ENTRY.mirror:
+      return adoptGeneration(s, r.uint());
     case ENTRY.closedRanges:
       getGroups(s).lastSerial = r.uint();
       getGroups(s).closed = CLOSED_RANGES.read(r);
@@ -122,10 +123,6 @@ function redoGroup(s: Core, r: Reader): void {
   for (const [index, rec] of records.entries())
     if ((adopted & (1 << index)) !== 0) adoptWrite(s, UNKNOWN_WRITER, group, index, rec);
   if (r.bool()) openGroup(s, group, group.writes, records);
-  // An heir keeps the generation, so it must continue the serial numbers.
-  const groups = getGroups(s);
-  if (ownerOf(group.ts.c) === s.self.id)
-    groups.lastSerial = Math.max(groups.lastSerial, group.serial);
 }
 
 /** Few updates wait for the local disk alone, except on a lone replica, where all do. The loaded keys are therefore searched. */

@@ -4,7 +4,7 @@
  * docs/store/protocol.md.
  */
 import { cancelRetransmission } from './coordinator.ts';
-import { writeGeneration } from './log-entries.ts';
+import { ENTRY, writeGeneration } from './log-entries.ts';
 import { type Core, STATE_NAMES, setState, touch } from './state.ts';
 import { inKeyOrder } from './records.ts';
 import { replayInvalidKeys } from './settle.ts';
@@ -38,13 +38,21 @@ export function enterGeneration(s: Core, gen: number): void {
   const isHeir = s.installed === undefined && s.log.isEnabled;
   if (s.gen !== 0 && !(isHeir && s.bugs['heir-skips-sweep'])) dropDeletedKeys(s);
   s.gen = gen;
-  if (s.log.isEnabled) writeGeneration(s.log.beginChange(), gen);
+  if (s.log.isEnabled) writeGeneration(s.log.beginChange(), ENTRY.generation, gen);
+}
+
+/** Sets the generation of a node that mirrors another. It frees no key, because the source decides which ones exist. */
+export function adoptGeneration(s: Core, gen: number): void {
+  discardGroups(s);
+  s.gen = gen;
+  if (s.log.isEnabled) writeGeneration(s.log.beginChange(), ENTRY.mirror, gen);
 }
 
 /** D-5: makes every key without a value equal to one that was never written. */
 function dropDeletedKeys(s: Core): void {
   const count = s.keys.dropDeleted();
   s.census[VALID] = (s.census[VALID] as number) - count;
+  s.digests = undefined;
   s.counters.sweeps++;
   s.counters.freedRecords += count;
   discardGroups(s);
@@ -70,4 +78,5 @@ function discardGroups(s: Core): void {
     touch(s, rec);
   }
   s.groups.closed.clear();
+  s.groups.lastSerial = 0;
 }

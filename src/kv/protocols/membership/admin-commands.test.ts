@@ -22,15 +22,17 @@ describe('an acceptor that lost its disk', () => {
     expect(n.get(ref(1), acceptWithout(2))).toEqual([]);
     n.get(ref(1), { kind: 'DECIDE', view: without(0) });
     n.order('mend');
-    expect(n.replies).toMatchObject([{ result: { type: 'error', message: /take it in first/ } }]);
+    expect(n.replies).toMatchObject([
+      { result: { type: 'error', message: /when it has rejoined/ } },
+    ]);
     expect(vote(n)).toBe('lost');
     expect(n.get(ref(1), { kind: 'PREPARE', slot: 3, ballot: ballot(1) })).toEqual([]);
   });
 
   test('votes again once a view includes its new incarnation, and persists that', () => {
     const n = wipedNode();
-    n.get(ref(1), { kind: 'DECIDE', view: back });
     expect(vote(n)).toBe('lost');
+    n.get(ref(1), { kind: 'DECIDE', view: back });
     n.order('mend');
     expect(n.replies.at(-1)).toEqual({ result: { type: 'done' }, after: n.state.recordLsn });
     expect(n.records.at(-1)).toMatchObject({ votes: true, chosen: back, accepted: null });
@@ -46,7 +48,6 @@ describe('an acceptor that lost its disk', () => {
   test('waits for the leases that its previous incarnation may have granted', () => {
     const n = wipedNode();
     n.get(ref(1), { kind: 'DECIDE', view: back });
-    n.order('mend');
     n.sync();
     const next = nextView(back, [ref(1)], [ref(0, 7)]);
     n.get(ref(1), { kind: 'ACCEPT', slot: 3, ballot: ballot(1), view: next });

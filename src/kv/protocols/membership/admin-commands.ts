@@ -1,18 +1,23 @@
 /**
- * Handles the admin commands JOIN, LEAVE and MEND. JOIN and LEAVE complete once they have taken effect. If that takes
+ * Handles the admin commands JOIN, LEAVE and MEND, and the handover before a stop. JOIN and LEAVE complete once they have taken effect. If that takes
  * too long, they return an error that says what they are waiting for, but remain in force. A LEAVE is cancelled if its
  * client disconnects before that.
  */
 import { nodeName } from '../../../base/node-name.ts';
 import type { NodeId } from '../../../base/operation.ts';
 import { DATA_LOST_MESSAGE, includesRef, isMember } from '../membership.ts';
-import { newAcceptor } from '../paxos/acceptor.ts';
 import { CANCELLED, DONE, failure } from '../results.ts';
 import { persist } from './agreement.ts';
+import { createObserver } from './choose-view.ts';
 import { isAlive } from './detector.ts';
+import { mayStop } from './eviction.ts';
 import { sendHeartbeats } from './heartbeat.ts';
-import { holdUs } from './lease.ts';
-import type { MembershipCommand, PendingCommand, MembershipStep } from './state.ts';
+import {
+  type MembershipCommand,
+  type MembershipStep,
+  type PendingCommand,
+  findVoter,
+} from './state.ts';
 import { onHealthyDisk } from './sweep.ts';
 
 /** The timeout of an admin command, as a multiple of the suspicion timeout. */
@@ -25,12 +30,17 @@ export function onAdminCommand(step: MembershipStep, id: number, command: Member
     return out.reply(id, DONE, 0);
   }
   const { f } = command;
-  if (f === 'mend') return restoreVote(step, id);
+  if (f === 'mend') {
+    const error = checkVote(step);
+    return out.reply(id, error === undefined ? DONE : failure('ERR', error), s.recordLsn);
+  }
+  if (f === 'stop') return handOver(step, id);
   if (f === 'disk-is-healthy') {
     onHealthyDisk(step);
     return out.reply(id, DONE, 0);
   }
-  const error = f === 'leave' ? checkCanLeave(step) : undefined;
+  const error =
+    s.intent === 'stopping' ? 'it is stopping' : f === 'leave' ? checkCanLeave(step) : undefined;
   if (error !== undefined) return out.reply(id, failure('ERR', error), 0);
   for (const earlierCommand of s.orders.filter((order) => order.f !== f))
     failCommand(step, earlierCommand, `HERMES ${f.toUpperCase()} came after it`);
@@ -62,7 +72,9 @@ export function settleAdminCommands(step: MembershipStep): void {
   }
 }
 
-function isDone({ s, nowUs }: MembershipStep, { f }: PendingCommand): boolean {
+function isDone(step: MembershipStep, { f }: PendingCommand): boolean {
+  const { s, nowUs } = step;
+  if (f === 'stop') return !isMember(s.chosen, s.self) || !mayStop(createObserver(step), s.self);
   if (f === 'leave') return !isMember(s.chosen, s.self);
   return includesRef(s.chosen.full, s.self) && nowUs < s.lease.untilUs;
 }
@@ -104,32 +116,22 @@ function formatNodes(ids: readonly NodeId[]): string {
   return ids.length === 0 ? 'nobody' : ids.map(nodeName).join(' ');
 }
 
-/**
- * Lets an acceptor that lost its disk vote again, starting with the next view.
- *
- * This is safe only while the current view includes this incarnation. The previous incarnation's promises and
- * acceptances concerned views up to the first one that was undecided when the disk was lost. A view that includes this
- * incarnation was proposed after the loss, so it is that view or a later one, and the previous incarnation took no part
- * in any undecided Paxos instance. It may have granted leases, so this incarnation waits for them to expire before it
- * accepts a view that revokes one.
- */
-function restoreVote(step: MembershipStep, id: number): void {
-  const { s, nowUs, out } = step;
-  const error = checkCanRestoreVote(step);
-  if (error !== undefined) return out.reply(id, failure('ERR', error), 0);
-  if (s.acceptor === null) {
-    s.acceptor = newAcceptor(s.chosen.epoch + 1);
-    s.grants.coldUntilUs = Math.max(s.grants.coldUntilUs, nowUs + holdUs(s.config.timing.leaseUs));
-    persist(step);
-  }
-  out.reply(id, DONE, s.recordLsn);
-}
-
-function checkCanRestoreVote({ s }: MembershipStep): string | undefined {
+/** Returns the reason why this node does not vote. An acceptor resumes that by itself, when a view includes it. */
+function checkVote(step: MembershipStep): string | undefined {
+  const { s } = step;
   if (!s.acceptors.includes(s.self.id))
     return `it never decided on views: that is for ${formatNodes(s.acceptors)}`;
-  if (s.acceptor !== null || isMember(s.chosen, s.self)) return undefined;
-  return 'the others have to take it in first: a view without it does not show that what it promised before is over';
+  if (findVoter(step) !== null) return undefined;
+  return 'it votes again when it has rejoined, which needs a majority of the other acceptors; its log says what it is waiting for';
+}
+
+/** V-7: asks to be removed, so that the others need not wait until they suspect this node and its lease has expired. */
+function handOver(step: MembershipStep, id: number): void {
+  const { s, nowUs } = step;
+  s.orders = [...s.orders, { id, f: 'stop', untilUs: nowUs + s.config.timing.stableUs }];
+  if (s.intent !== 'member') return;
+  s.intent = 'stopping';
+  sendHeartbeats(step);
 }
 
 /** Returns the reason why this node may not leave, if there is one. */

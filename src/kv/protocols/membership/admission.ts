@@ -7,12 +7,13 @@ import {
   isConnected,
   isHeard,
   receivesFrom,
+  reportsFlag,
 } from './connectivity.ts';
 import type { Detector, Peer } from './detector.ts';
 
 /** A node that is removed sooner after its admission has its probation doubled. This is a multiple of `stableUs`. */
 const SHORT_TENURE = 3;
-/** The longest probation, as a multiple of `stableUs`. */
+/** The longest probation, as a multiple of the option `readmitMs`. */
 const MAX_PROBATION = 8;
 
 /** Returns the nodes that are connected to all `members` and to each other, and whose probation is over. */
@@ -50,15 +51,14 @@ function mayConnect(o: Observer, { ref, sinceUs }: Peer, other: NodeId): boolean
 }
 
 /** V-5: a removed node must stay connected for some time. A member that restarts after a long tenure is replaced at once. */
-function isOnProbation({ self, chosen, detector, nowUs, timing }: Observer, id: NodeId): boolean {
+function isOnProbation(o: Observer, id: NodeId): boolean {
+  const { self, chosen, detector, nowUs, timing, readmitUs } = o;
   if (chosen.maxInc[id] === undefined) return false;
   // A new incarnation does not remember how often it was removed, so it leaves its admission to the others.
   if (listMemberIds(chosen).includes(id))
     return id === self || isShortTenure(detector, id, nowUs, timing.stableUs);
   const probationUs =
-    id === self
-      ? MAX_PROBATION * timing.stableUs
-      : (detector.probationUs.get(id) ?? timing.stableUs);
+    id === self ? MAX_PROBATION * readmitUs : (detector.probationUs.get(id) ?? readmitUs);
   return nowUs - (detector.connectedSinceUs.get(id) ?? nowUs) < probationUs;
 }
 
@@ -77,26 +77,25 @@ export function trackNonMembers(o: Observer): void {
 }
 
 /** Sets the probation of the nodes that a new view removes or replaces, because each failed admission stalls the writes. */
-export function trackViewChange(
-  detector: Detector,
-  { before, after }: Record<'before' | 'after', View>,
-  nowUs: number,
-  stableUs: number,
-): void {
+export function trackViewChange(o: Observer, after: View): void {
+  const { chosen: before, detector, nowUs, timing, readmitUs } = o;
   const { admittedUs, probationUs } = detector;
-  for (const id of listIdsOnlyIn(before, after)) {
-    const isRepeated = isShortTenure(detector, id, nowUs, stableUs);
-    const nextUs = isRepeated ? 2 * (probationUs.get(id) as number) : stableUs;
-    probationUs.set(id, Math.min(nextUs, MAX_PROBATION * stableUs));
+  for (const ref of listRefsOnlyIn(before, after)) {
+    const isRepeated = isShortTenure(detector, ref.id, nowUs, timing.stableUs);
+    const doubledUs = isRepeated ? 2 * (probationUs.get(ref.id) ?? 0) : 0;
+    const nextUs = Math.min(Math.max(doubledUs, readmitUs), MAX_PROBATION * readmitUs);
+    // V-7: a node that has handed over stalled no write.
+    probationUs.set(ref.id, reportsFlag(o, ref, 'stopping') ? 0 : nextUs);
   }
-  for (const id of listIdsOnlyIn(after, before)) if (probationUs.has(id)) admittedUs.set(id, nowUs);
+  for (const { id } of listRefsOnlyIn(after, before))
+    if (probationUs.has(id)) admittedUs.set(id, nowUs);
 }
 
 function isShortTenure(d: Detector, id: NodeId, nowUs: number, stableUs: number): boolean {
   return nowUs - (d.admittedUs.get(id) ?? -Infinity) < SHORT_TENURE * stableUs;
 }
 
-/** Lists the ids of the members of `view` whose incarnation is not in `other`. */
-function listIdsOnlyIn(view: View, other: View): NodeId[] {
-  return [...view.full, ...view.shadow].filter((ref) => !isMember(other, ref)).map(({ id }) => id);
+/** Lists the members of `view` whose incarnation is not in `other`. */
+function listRefsOnlyIn(view: View, other: View): NodeRef[] {
+  return [...view.full, ...view.shadow].filter((ref) => !isMember(other, ref));
 }

@@ -3,18 +3,18 @@
  * + 1 opens when view e is known.
  */
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
-import { type View, includesRef, isHeir, isMember, listMemberIds } from '../membership.ts';
-import { type Acceptor, accept, openSlot, promise } from '../paxos/acceptor.ts';
+import { type View, includesRef, isMember, listMemberIds } from '../membership.ts';
+import { type Acceptor, accept, newAcceptor, openSlot, promise } from '../paxos/acceptor.ts';
 import { type Ballot, NO_BALLOT, compareBallots } from '../paxos/ballot.ts';
 import { newProposal, onAccepted, onPromise, pendingAcceptors } from '../paxos/proposer.ts';
 import { trackViewChange } from './admission.ts';
 import { chooseView, createObserver, findRecordUpdate } from './choose-view.ts';
 import type { AcceptorRecord } from './codec.ts';
 import { shouldDeferPromise } from './dead-views.ts';
-import { pruneGrants, refKey, stopLease } from './lease.ts';
+import { holdUs, pruneGrants, refKey, stopLease } from './lease.ts';
 import type { Accept, Hold, MembershipMessage, Nack, Prepare } from './messages.ts';
 import { validateView } from './validate-view.ts';
-import { type MembershipState, type MembershipStep, hasBug } from './state.ts';
+import { type MembershipState, type MembershipStep, findVoter, hasBug } from './state.ts';
 import { findSweepEnd, resetSweep } from './sweep.ts';
 
 export const HOLD_TIMER = 'membership hold';
@@ -54,10 +54,11 @@ export function persist({ s, out }: MembershipStep): void {
 export function learnView(step: MembershipStep, view: View): void {
   const { s, nowUs, out, port } = step;
   if (view.epoch <= s.chosen.epoch) return;
-  trackViewChange(s.detector, { before: s.chosen, after: view }, nowUs, s.config.timing.stableUs);
+  trackViewChange(createObserver(step), view);
   if (s.sweep !== undefined) resetSweep(step, s.sweep, view);
   s.chosen = view;
   if (s.acceptor !== null) openSlot(s.acceptor, view.epoch + 1);
+  else if (s.acceptors.includes(s.self.id) && isMember(view, s.self)) restoreVote(step);
   s.waiting = null;
   s.proposal = null;
   s.wantSinceUs = null;
@@ -80,6 +81,21 @@ export function learnView(step: MembershipStep, view: View): void {
   if (isRemoved) out.reborn();
 }
 
+/**
+ * Lets an acceptor that lost its disk vote again, starting with the next view.
+ *
+ * This is safe only while the current view includes this incarnation. The previous incarnation's promises and
+ * acceptances concerned views up to the first one that was undecided when the disk was lost. A view that includes this
+ * incarnation was proposed after the loss, so it is that view or a later one, and the previous incarnation took no part
+ * in any undecided Paxos instance. It may have granted leases, so this incarnation waits for them to expire before it
+ * accepts a view that revokes one.
+ */
+function restoreVote({ s, nowUs, out }: MembershipStep): void {
+  s.acceptor = newAcceptor(s.chosen.epoch + 1);
+  s.grants.coldUntilUs = Math.max(s.grants.coldUntilUs, nowUs + holdUs(s.config.timing.leaseUs));
+  out.event({ type: 'vote-restored' });
+}
+
 /** Permanently stops serving under this incarnation (L-7). */
 export function retire({ s, out, port }: MembershipStep): void {
   stopLease(s.lease);
@@ -90,7 +106,7 @@ export function retire({ s, out, port }: MembershipStep): void {
 
 export function onPrepare(step: MembershipStep, from: NodeId, m: Prepare): void {
   const { s } = step;
-  const a = s.acceptor;
+  const a = findVoter(step);
   if (a === null || !isOpen(step, from, m)) return;
   // Proposers that cannot hear each other would otherwise keep restarting the wait for the leases.
   if (s.waiting !== null && s.waiting.from !== from) return;
@@ -119,13 +135,13 @@ function promiseAndPersist(step: MembershipStep, a: Acceptor<View>, ballot: Ball
 
 export function onAccept(step: MembershipStep, from: NodeId, m: Accept): void {
   const { s } = step;
-  const a = s.acceptor;
+  const a = findVoter(step);
   if (a === null || !isOpen(step, from, m)) return;
   if (!promiseAndPersist(step, a, m.ballot)) return sendNack(step, from, m, 'ballot');
   if (validateView(s.chosen, m.view) !== undefined) return sendNack(step, from, m, 'invalid');
   s.waiting = { from, ballot: m.ballot, view: m.view };
   const isDropped = includesRef(s.chosen.full, s.self) && !includesRef(m.view.full, s.self);
-  if (isDropped && s.intent === 'left' && !s.lease.stopped) relinquish(step);
+  if (isDropped && s.intent !== 'member' && !s.lease.stopped) relinquish(step);
   tryAccept(step);
 }
 
@@ -287,8 +303,6 @@ export function onNack(step: MembershipStep, from: NodeId, m: Nack): void {
   const { s } = step;
   const proposal = findProposal(step, m);
   if (proposal === undefined) return;
-  // An acceptor that does not support heirs rejects a view with them, but the other acceptors can still choose it.
-  if (m.why === 'invalid' && proposal.value?.full.some((ref) => isHeir(s.chosen, ref))) return;
   if (m.why === 'behind') return sendTo(step, from, { kind: 'DECIDE', view: s.chosen });
   s.round = Math.max(s.round, m.promised.round);
   s.proposal = null;

@@ -5,10 +5,9 @@ import { type View, firstView, includesRef } from '../membership.ts';
 import { nextView } from '../next-view.ts';
 import { trackNonMembers, trackViewChange } from './admission.ts';
 import { chooseView } from './choose-view.ts';
-import { newDetector } from './detector.ts';
 import { assessMembers } from './eviction.ts';
 import { ref } from './isolated-node.case.ts';
-import { NOW_US, TIMING, buildInput, chosen } from './situation.case.ts';
+import { NOW_US, buildInput, chosen } from './situation.case.ts';
 import { validateView } from './validate-view.ts';
 
 const three = firstView([0, 1, 2]);
@@ -143,13 +142,13 @@ describe('running members', () => {
 });
 
 test('doubles the probation of a node that is removed soon after its admission (V-5)', () => {
-  const detector = newDetector();
+  const input = buildInput({ chosen: three, alive: refs(0, 1, 2) });
   const without = nextView(three, refs(0, 1));
   let nowUs = 0;
   const removeAfter = (tenureUs: number): number | undefined => {
-    trackViewChange(detector, { before: without, after: three }, nowUs, 1000);
-    trackViewChange(detector, { before: three, after: without }, (nowUs += tenureUs), 1000);
-    return detector.probationUs.get(2);
+    trackViewChange({ ...input, chosen: without, nowUs }, three);
+    trackViewChange({ ...input, nowUs: (nowUs += tenureUs) }, without);
+    return input.detector.probationUs.get(2);
   };
   const tenures = [1, 2999, 1, 1, 1, 3000];
   expect(tenures.map(removeAfter)).toEqual([1000, 2000, 4000, 8000, 8000, 1000]);
@@ -204,7 +203,7 @@ describe('admitting members', () => {
     const view = nextView(three, refs(0, 1), [ref(2, 5)]);
     const alive = [ref(0), ref(1), ref(2, 7)];
     const input = buildInput({ chosen: view, alive, says: { 2: join } });
-    trackViewChange(input.detector, { before: three, after: view }, NOW_US - 2999, TIMING.stableUs);
+    trackViewChange({ ...input, chosen: three, nowUs: NOW_US - 2999 }, view);
     expect(chooseView(input)?.shadow).toEqual([]);
     expect(chooseView({ ...input, nowUs: NOW_US + 1 })?.shadow).toEqual([ref(2, 7)]);
   });
@@ -229,7 +228,7 @@ describe('admitting members', () => {
     expect(chosen(situation)).toBeUndefined();
     expect(chosen({ ...situation, steady: [2] })).toBe('view 3 {n1 n2 | shadow n3.7}');
     const input = buildInput({ ...situation, steady: [2] });
-    expect(chooseView({ ...input, timing: { ...TIMING, stableUs: NOW_US + 1 } })).toBeUndefined();
+    expect(chooseView({ ...input, readmitUs: NOW_US + 1 })).toBeUndefined();
   });
 
   test('admits a node with a new id immediately', () => {

@@ -6,6 +6,7 @@ import type { NodeRef } from '../../../base/operation.ts';
 import type { View } from '../membership.ts';
 import { nextView } from '../next-view.ts';
 import { admitNodes, admitReplacements } from './admission.ts';
+import { recordRemovals } from './conflicts.ts';
 import { type Observer, findHeartbeat, isConnected } from './connectivity.ts';
 import { isAliveAs } from './detector.ts';
 import {
@@ -18,6 +19,7 @@ import {
 import { assumeHeirs, selectHeirs } from './heirs.ts';
 import { isRecordOutdated, listStaying, takeCensus } from './replicas.ts';
 import type { MembershipStep } from './state.ts';
+import { getReadmitUs } from './timing.ts';
 
 /** This multiple of `stableUs` exceeds the first probation, so that an ordinary return needs no view of its own. */
 const RECORD_DELAY = 2;
@@ -25,7 +27,8 @@ const RECORD_DELAY = 2;
 export function createObserver({ s, nowUs }: MembershipStep): Observer {
   const { chosen, acceptors, quorum, detector } = s;
   const { timing, bugs } = s.config;
-  return { self: s.self.id, chosen, acceptors, quorum, detector, nowUs, timing, bugs };
+  const readmitUs = getReadmitUs(s.config);
+  return { self: s.self.id, chosen, acceptors, quorum, detector, nowUs, timing, readmitUs, bugs };
 }
 
 /** Returns the view to propose, or undefined if the current one is adequate or cannot be improved. */
@@ -52,7 +55,8 @@ function chooseSuccessor(chosen: View, o: Observer, assessment: Assessment): Vie
   const admitted = (isUrgent ? admitReplacements : admitNodes)(o, retained);
   const shadow = sortById([...retained.filter((ref) => !full.includes(ref)), ...admitted]);
   const isUnchanged = sameRefs(chosen.full, full) && sameRefs(chosen.shadow, shadow);
-  return isUnchanged ? undefined : nextView(chosen, full, shadow, listStaying(o, assessment));
+  if (isUnchanged) return undefined;
+  return recordRemovals(chosen, nextView(chosen, full, shadow, listStaying(o, assessment)));
 }
 
 /** V-6: returns a view with the same members, if its record of the other replicas has been outdated for some time. */

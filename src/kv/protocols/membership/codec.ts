@@ -19,7 +19,7 @@ import {
 /** A node's persistent state: the latest known view and, for an acceptor, its Paxos state for the next view. */
 export interface AcceptorRecord {
   /**
-   * Whether the node votes on views. An acceptor that has lost its disk must not vote until `HERMES MEND` repairs it.
+   * Whether the node votes on views. An acceptor that has lost its disk must not vote until a view includes it again.
    */
   readonly votes: boolean;
   /** The acceptors that were configured at the node's first start. Later configuration does not change them. */
@@ -55,6 +55,21 @@ const BEAT = struct<Pick<Heartbeat, 'seq' | 'epoch' | 'hears'>>({
   hears: IDS,
 });
 
+/** The bits of a heartbeat's flags. With `EXTENDED`, the hash of the view follows, and the later flags are valid. */
+const FLAGS = { join: 1, caughtUp: 2, leaving: 4 } as const;
+const EXTENDED = 8;
+const EXTENDED_FLAGS = { recovering: 16, stopping: 32, abstains: 64 } as const;
+
+function packFlags(m: Heartbeat, bits: Partial<Record<keyof Heartbeat, number>>): number {
+  const isSet = ([name]: [string, number]): boolean => m[name as keyof Heartbeat] === true;
+  return Object.entries(bits).reduce((sum, entry) => sum + (isSet(entry) ? entry[1] : 0), 0);
+}
+
+function unpackFlags<N extends string>(flags: number, bits: Record<N, number>): Record<N, boolean> {
+  const entries = Object.entries<number>(bits).map(([name, bit]) => [name, (flags & bit) !== 0]);
+  return Object.fromEntries(entries) as Record<N, boolean>;
+}
+
 const LOG_STATES = [undefined, 'durable', 'offered'] as const;
 
 /**
@@ -67,12 +82,15 @@ const HEARTBEAT: Codec<Heartbeat> = {
     const log = m.hears.length < MAX_NODES || m.log === 'offered' ? m.log : undefined;
     const marks = Array<NodeId>(LOG_STATES.indexOf(log)).fill(m.hears[0] as NodeId);
     BEAT.write(w, { ...m, hears: [...marks, ...m.hears, ...m.impaired].slice(0, MAX_NODES) });
-    w.u8((m.join ? 1 : 0) | (m.caughtUp ? 2 : 0) | (m.leaving ? 4 : 0));
+    if (m.viewHash === undefined) return w.u8(packFlags(m, FLAGS));
+    w.u8(packFlags(m, FLAGS) | EXTENDED | packFlags(m, EXTENDED_FLAGS));
+    w.uint(m.viewHash);
   },
   read(r) {
     const beat = BEAT.read(r);
     const flags = r.u8();
-    if (flags > 7) r.failed = true;
+    const isExtended = (flags & EXTENDED) !== 0;
+    if (flags >= (isExtended ? 128 : EXTENDED)) r.failed = true;
     const ids = beat.hears;
     const marks = ids.length < 2 || ids[1] !== ids[0] ? 0 : ids[2] === ids[0] ? 2 : 1;
     return {
@@ -81,9 +99,8 @@ const HEARTBEAT: Codec<Heartbeat> = {
       hears: [...new Set(ids)],
       impaired: ids.filter((id, i) => ids.indexOf(id) < i && i > marks),
       ...(marks > 0 && { log: LOG_STATES[marks] }),
-      join: (flags & 1) !== 0,
-      caughtUp: (flags & 2) !== 0,
-      leaving: (flags & 4) !== 0,
+      ...unpackFlags(flags, FLAGS),
+      ...(isExtended && { viewHash: r.uint(), ...unpackFlags(flags, EXTENDED_FLAGS) }),
     };
   },
 };

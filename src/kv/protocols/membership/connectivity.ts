@@ -14,6 +14,8 @@ export interface Observer {
   readonly detector: Detector;
   readonly nowUs: number;
   readonly timing: MembershipTiming;
+  /** The probation of a node whose removal this one has not seen. */
+  readonly readmitUs: number;
   readonly bugs: ReadonlySet<string>;
 }
 
@@ -23,9 +25,13 @@ export function findHeartbeat(o: Observer, id: NodeId): Heartbeat | undefined {
   return peer !== undefined && o.nowUs - peer.heardUs < o.timing.suspectUs ? peer.last : undefined;
 }
 
-export function reportsFlag(o: Observer, ref: NodeRef, flag: 'caughtUp' | 'leaving'): boolean {
+export function reportsFlag(
+  o: Observer,
+  ref: NodeRef,
+  flag: 'caughtUp' | 'leaving' | 'stopping' | 'recovering',
+): boolean {
   const peer = o.detector.peers.get(ref.id);
-  return peer !== undefined && peer.ref.inc === ref.inc && peer.last[flag];
+  return peer !== undefined && peer.ref.inc === ref.inc && peer.last[flag] === true;
 }
 
 /** Reports whether this node or one of its live peers receives heartbeats from `id` (N15). */

@@ -1,9 +1,10 @@
 /**
- * Decides which members stay in the view (rules V-1 to V-4). An evicted member discards its copy of the data, so one that
+ * Decides which members stay in the view (rules V-1 to V-4). The copy of an evicted member becomes outdated, so one that
  * is still running is evicted only if enough copies remain, and only in favour of members with steady links.
  */
 import { MAX_NODES } from '../../../base/node-name.ts';
 import type { NodeRef } from '../../../base/operation.ts';
+import { includesRef } from '../membership.ts';
 import { majority } from '../paxos/proposer.ts';
 import { findHeaviestClique } from './clique.ts';
 import {
@@ -90,7 +91,34 @@ export function retainMembers(o: Observer, assessment: Assessment): NodeRef[] {
     members = others;
     remaining--;
   }
+  // V-7: a member that is stopping remains a replica.
+  for (const member of members.filter((ref) => reportsFlag(o, ref, 'stopping')))
+    if (isDispensable(o, member, members, remaining))
+      members = members.filter((ref) => ref !== member);
   return members;
+}
+
+/** V-7: reports whether a majority of the replicas would remain full members without this one. */
+export function mayStop(o: Observer, self: NodeRef): boolean {
+  const { replicas, running } = assessMembers(o);
+  return isDispensable(o, self, running, replicas.length);
+}
+
+function isDispensable(
+  o: Observer,
+  member: NodeRef,
+  members: readonly NodeRef[],
+  replicaCount: number,
+): boolean {
+  const staying = members.filter(
+    (ref) =>
+      ref.id !== member.id &&
+      o.chosen.full.includes(ref) &&
+      findHeartbeat(o, ref.id) !== undefined &&
+      !reportsFlag(o, ref, 'stopping') &&
+      !reportsFlag(o, ref, 'recovering'),
+  );
+  return !includesRef(o.chosen.full, member) || staying.length >= majority(replicaCount);
 }
 
 function countCopies(o: Observer, members: readonly NodeRef[]): number {

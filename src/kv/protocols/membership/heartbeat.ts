@@ -5,16 +5,17 @@ import type { Acceptor } from '../paxos/acceptor.ts';
 import { backOff, knownIds, sendTo, propose, sendProposal } from './agreement.ts';
 import { trackNonMembers } from './admission.ts';
 import { chooseView, createObserver, findRecordUpdate } from './choose-view.ts';
-import { type Observer, findHeartbeat, isHeard } from './connectivity.ts';
-import { discountPause, recordHeartbeat, liveIds, isAlive, isAliveAs } from './detector.ts';
+import { hashView } from './conflicts.ts';
+import { discountPause, recordHeartbeat, liveIds, isAlive } from './detector.ts';
 import { shouldAbandon } from './dead-views.ts';
 import { type Assessment, assessMembers, listWithheld, trackEviction } from './eviction.ts';
-import { describeLog, hasDurableQuorum, mayHaveHeir } from './heirs.ts';
+import { describeLog, mayHaveHeir } from './heirs.ts';
 import { chargeLinks, creditLink, listImpaired } from './link-quality.ts';
 import { holdUs, newLeaseRequest, onGrant, refKey } from './lease.ts';
 import type { Heartbeat, HeartbeatAck } from './messages.ts';
+import { checkOutage } from './outage.ts';
 import { isRecordOutdated } from './replicas.ts';
-import { type MembershipStep, hasBug } from './state.ts';
+import { type MembershipStep, findVoter, hasBug, isRecovering } from './state.ts';
 import { driveSweep, findSweepEnd } from './sweep.ts';
 
 export const HEARTBEAT_TIMER = 'membership heartbeat';
@@ -31,7 +32,10 @@ export function sendHeartbeats(step: MembershipStep): void {
   if (lateUs > 0) discountPause(s.detector, lateUs, nowUs);
   chargeLinks(s.detector, s.config.timing, lateUs, nowUs);
   s.beatUs = nowUs;
-  const intendsToStay = s.intent === 'member' && !s.lease.stopped;
+  const stopping = s.intent === 'stopping';
+  const intendsToStay =
+    s.intent === 'member' && !s.lease.stopped && log?.status.condition !== 'conflicting';
+  const voter = findVoter(step);
   const live = liveIds(s.detector, nowUs, suspectUs);
   const impaired = isDiskSlow(step)
     ? live.filter((id) => id !== s.self.id)
@@ -44,8 +48,12 @@ export function sendHeartbeats(step: MembershipStep): void {
     impaired: hasBug(s, 'ignore-slow-member') ? [] : impaired,
     join: intendsToStay && !isMember(s.chosen, s.self),
     caughtUp: s.caughtUp,
-    leaving: !intendsToStay,
+    leaving: !intendsToStay && !stopping,
     ...(log && { log: describeLog(log, s.self, s.chosen) }),
+    viewHash: hashView(s.chosen),
+    recovering: (log?.offers.length ?? 0) > 0,
+    stopping,
+    abstains: voter === null && s.acceptors.includes(s.self.id),
   };
   for (const id of knownIds(step)) if (id !== s.self.id) out.send(id, message, 0);
   onHeartbeat(step, s.self, message);
@@ -56,8 +64,8 @@ export function sendHeartbeats(step: MembershipStep): void {
   const assessment = assessMembers(observer);
   s.outdatedBeats = isRecordOutdated(observer, assessment) ? s.outdatedBeats + 1 : 0;
   checkWithheld(step, assessment);
-  checkAwaited(step, observer);
-  if (s.acceptor !== null) considerProposal(step, s.acceptor, assessment);
+  checkOutage(step, observer);
+  if (voter !== null) considerProposal(step, voter, assessment);
 }
 
 /**
@@ -70,26 +78,6 @@ function isDiskSlow({ s, nowUs, port: { log } }: MembershipStep): boolean {
   if (log.lsn > log.durableLsn && ++log.stalledBeats * heartbeatUs > leaseUs)
     log.slowUntilUs = nowUs + stableUs;
   return nowUs < log.slowUntilUs;
-}
-
-/** P-10: names the nodes that a restarted cluster waits for, at growing intervals. */
-function checkAwaited({ s, out, port }: MembershipStep, o: Observer): void {
-  const { heartbeatUs, stableUs } = o.timing;
-  const periods = s.lease.seq / Math.ceil((2 * stableUs) / heartbeatUs);
-  if (port.log === undefined || periods < 1 || !Number.isInteger(Math.log2(periods))) return;
-  const full = s.chosen.full.map(({ id }) => id);
-  const isRunning = (ref: NodeRef): boolean => isAliveAs(o.detector, ref, o.nowUs, stableUs);
-  if (s.lost || s.chosen.full.some(isRunning) || full.length === 0) return;
-  const nodes = [...new Set([...full, ...s.acceptors])]
-    .filter((id) => !isHeard(o, id))
-    .toSorted((a, b) => a - b);
-  if (nodes.length > 0) out.event({ type: 'awaiting', detail: { nodes, view: s.chosen } });
-  const inMemory = s.acceptors.filter((id) => {
-    const heartbeat = findHeartbeat(o, id);
-    return heartbeat !== undefined && heartbeat.log === undefined;
-  });
-  if (inMemory.length > 0 && !hasDurableQuorum(o))
-    out.event({ type: 'awaiting-durable', detail: { nodes: inMemory } });
 }
 
 /** Reports an eviction that V-3 has withheld for `stableUs`, because the writes wait although this node serves reads. */
@@ -109,7 +97,7 @@ export function onHeartbeat(step: MembershipStep, from: NodeRef, m: Heartbeat): 
   if (!peer.responds) creditLink(peer, s.config.timing, 0, nowUs);
   if (m.epoch < s.chosen.epoch) sendTo(step, from.id, { kind: 'DECIDE', view: s.chosen });
   if (m.epoch > s.chosen.epoch) sendTo(step, from.id, { kind: 'VIEW_REQ', epoch: s.chosen.epoch });
-  const grant = s.acceptor !== null && mayGrant(step, from);
+  const grant = findVoter(step) !== null && mayGrant(step, from);
   const { leaseUs } = s.config.timing;
   if (grant) recordGrant(step, from, nowUs + holdUs(leaseUs));
   sendTo(step, from.id, { kind: 'HB_ACK', to: from, seq: m.seq, grant, leaseUs });
@@ -146,7 +134,7 @@ export function onHeartbeatAck(step: MembershipStep, from: NodeId, m: HeartbeatA
     });
   if (!wasExtended || !includesRef(s.chosen.full, s.self)) return;
   port.lease(s.lease.untilUs);
-  if (s.serves || s.lease.untilUs <= nowUs) return;
+  if (s.serves || s.lease.untilUs <= nowUs || isRecovering(step)) return;
   s.serves = true;
   out.event({ type: 'serves', detail: { self: s.self, epoch: s.chosen.epoch } });
 }
@@ -220,14 +208,18 @@ export function considerProposal(
 function mayProposeNow({ s, nowUs }: MembershipStep, wantSinceUs: number): boolean {
   const { suspectUs, stepUs } = s.config.timing;
   const isNodeAlive = (id: NodeId): boolean => isAlive(s.detector, id, nowUs, suspectUs);
+  // A node that is about to exit might not announce the view that it has got chosen.
+  const mayPropose = (id: NodeId): boolean =>
+    isNodeAlive(id) && s.detector.peers.get(id)?.last.stopping !== true;
   // A member that has restarted goes last, because only the others know whether to replace it at once (V-5).
   const goesLast = !isMember(s.chosen, s.self) && listMemberIds(s.chosen).includes(s.self.id);
   const earlierProposerCount = goesLast
     ? s.acceptors.length
-    : s.acceptors.filter((id) => id < s.self.id && isNodeAlive(id)).length;
+    : s.acceptors.filter((id) => id < s.self.id && mayPropose(id)).length;
   const isDelayingOtherProposal =
     s.waiting !== null && s.waiting.from !== s.self.id && isNodeAlive(s.waiting.from);
   return (
+    s.intent !== 'stopping' &&
     !isDelayingOtherProposal &&
     nowUs >= s.quietUntilUs &&
     nowUs >= wantSinceUs + earlierProposerCount * stepUs

@@ -30,6 +30,14 @@ export interface Heartbeat {
    * member that has its id in the view of `epoch` (P-5).
    */
   readonly log?: 'durable' | 'offered' | undefined;
+  /** The hash of the view of `epoch` (P-14). The previous release lacks this field and those below. */
+  readonly viewHash?: number | undefined;
+  /** Whether the sender holds a log that it has not compared with the others yet (P-12). */
+  readonly recovering?: boolean;
+  /** Whether the sender is about to stop, and asks for its removal, although it remains a replica (V-7). */
+  readonly stopping?: boolean;
+  /** Whether the sender is an acceptor that has lost its vote. */
+  readonly abstains?: boolean;
 }
 
 /** The response to a heartbeat. That of an acceptor may grant a lease of `leaseUs`, counted from the request (L-2). */
@@ -125,6 +133,7 @@ export function formatMembershipMessage(m: MembershipMessage): string {
         m.join && 'join',
         m.caughtUp && 'caught-up',
         m.leaving && 'leaving',
+        m.stopping === true && 'stopping',
         m.log === 'offered' && 'offers its log',
       ].filter(Boolean);
       const impaired = m.impaired.length === 0 ? [] : ['impaired', ...m.impaired.map(nodeName)];

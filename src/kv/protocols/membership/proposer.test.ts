@@ -24,15 +24,16 @@ describe('proposer', () => {
     expect([slot, mine]).toEqual([2, ballot(1, 0)]);
     n.sync();
     n.get(ref(1), { kind: 'PROMISE', slot, ballot: mine, accepted: null });
-    expect(n.last('ACCEPT')?.view).toEqual(without(2));
+    const view = { ...without(2), lastEpoch: { 2: 1 } };
+    expect(n.last('ACCEPT')?.view).toEqual(view);
     n.nowUs += holdUs(leaseUs);
     n.fire(HOLD_TIMER);
     n.sync();
     const sent = n.get(ref(1), { kind: 'ACCEPTED', slot, ballot: mine });
     expect(receivers(sent, 'DECIDE')).toEqual([1, 2]);
-    expect(n.state.chosen).toEqual(without(2));
-    expect(n.views.at(-1)).toEqual(without(2));
-    expect(n.records.at(-1)).toMatchObject({ chosen: without(2), accepted: null });
+    expect(n.state.chosen).toEqual(view);
+    expect(n.views.at(-1)).toEqual(view);
+    expect(n.records.at(-1)).toMatchObject({ chosen: view, accepted: null });
   });
 
   test('retransmits to unresponsive acceptors on every heartbeat', () => {

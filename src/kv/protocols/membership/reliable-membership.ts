@@ -3,14 +3,16 @@
  * are granted by a majority of acceptors, and no view revokes a lease before it has expired.
  *
  * The initial members are the acceptors for the lifetime of the cluster, whereas data members change with each view. An
- * acceptor that loses its disk stops voting until an operator repairs it.
+ * acceptor that loses its disk stops voting until a view includes it again.
  */
 import type { MembershipTiming } from './timing.ts';
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
 import { random } from '../../../base/random.ts';
 import type { Config, Input } from '../machine.ts';
 import { type Boot, type Membership, type View, includesRef, isMember } from '../membership.ts';
+import { nextView } from '../next-view.ts';
 import { type Acceptor, newAcceptor } from '../paxos/acceptor.ts';
+import { NO_BALLOT } from '../paxos/ballot.ts';
 import { majority } from '../paxos/proposer.ts';
 import {
   HOLD_TIMER,
@@ -29,6 +31,7 @@ import {
   tryAccept,
 } from './agreement.ts';
 import type { AcceptorRecord } from './codec.ts';
+import { isFromConflictingPeer } from './conflicts.ts';
 import { isAlive, newDetector } from './detector.ts';
 import {
   HEARTBEAT_TIMER,
@@ -42,7 +45,12 @@ import { holdUs, newLease } from './lease.ts';
 import type { MembershipMessage } from './messages.ts';
 import { settleAdminCommands, onAdminCommand } from './admin-commands.ts';
 import { loadMembership, saveMembership } from './save.ts';
-import type { MembershipCommand, MembershipState, MembershipStep } from './state.ts';
+import {
+  type MembershipCommand,
+  type MembershipState,
+  type MembershipStep,
+  findVoter,
+} from './state.ts';
 import { announce, findSweepEnd, newSweep, onSweepPhase } from './sweep.ts';
 
 const NO_VIEW: View = { epoch: 0, full: [], shadow: [], gen: {}, maxInc: {} };
@@ -60,7 +68,7 @@ export const reliableMembership: Membership<
     if (port.sweeps !== undefined) s.sweep = newSweep(nowUs);
     const step: MembershipStep = { s, nowUs, out, port };
     // The first boot writes a record, so an empty log at a later boot means that the disk was lost.
-    if (boot.records.length === 0) persist(step);
+    if (boot.records.length === 0 || isForced(config, boot)) persist(step);
     else if (boot.records.length > MAX_RECORDS) s.recordLsn = out.checkpoint([buildRecord(s)]);
     if (s.chosen.epoch > 0) port.view(s.chosen);
     sendHeartbeats(step);
@@ -114,7 +122,8 @@ function recoverState(
   nowUs: number,
 ): MembershipState {
   const self = { id: config.self, inc: boot.incarnation };
-  const record = boot.records.at(-1);
+  const stored = boot.records.at(-1);
+  const record = isForced(config, boot) ? forceNewCluster(config, self, stored) : stored;
   const acceptors = record?.acceptors ?? config.acceptors ?? config.members;
   const chosen = record?.chosen ?? NO_VIEW;
   return {
@@ -154,8 +163,21 @@ function recoverState(
     diskHealthyUntilUs: 0,
     withheldBeats: 0,
     outdatedBeats: 0,
+    outageBeats: 0,
+    conflicts: new Map(),
     counters: { withheldEvictions: 0, failedSweeps: 0 },
   };
+}
+
+function isForced({ forcedIncarnation }: Config, { incarnation }: Boot<unknown>): boolean {
+  return incarnation === forcedIncarnation;
+}
+
+/** P-16: returns the record of a new cluster whose only member is this node. Its epoch follows all those in the data. */
+function forceNewCluster(config: Config, self: NodeRef, stored?: AcceptorRecord): AcceptorRecord {
+  const acceptors = config.acceptors ?? config.members;
+  const chosen = nextView({ ...NO_VIEW, epoch: stored?.chosen.epoch ?? 0 }, [self], [], acceptors);
+  return { votes: true, acceptors, chosen, promised: NO_BALLOT, accepted: null, left: false };
 }
 
 /**
@@ -179,6 +201,7 @@ function bootAcceptor(
 function handle(step: MembershipStep, input: Input<MembershipMessage, MembershipCommand>): void {
   switch (input.kind) {
     case 'message':
+      if (isFromConflictingPeer(step, input.from, input.message)) return;
       return receive(step, input.from, input.message);
     case 'timer':
       if (input.timer === HEARTBEAT_TIMER) sendHeartbeats(step);
@@ -229,8 +252,9 @@ const HANDLERS: Handlers = {
 /** Updates are waiting, so the end of a sweep does not wait for the next heartbeat. */
 function proposeSweepEnd(step: MembershipStep): void {
   const { s, nowUs } = step;
-  if (s.acceptor !== null && s.proposal === null && findSweepEnd(s, nowUs) !== undefined)
-    considerProposal(step, s.acceptor);
+  const voter = findVoter(step);
+  if (voter !== null && s.proposal === null && findSweepEnd(s, nowUs) !== undefined)
+    considerProposal(step, voter);
 }
 
 function receive(step: MembershipStep, from: NodeRef, m: MembershipMessage): void {

@@ -99,12 +99,14 @@ const STATE = struct<SavedState>({
     admittedUs: TIMES,
     evictSinceUs: nullable(UINT),
   }),
-  intent: oneOf('member', 'left'),
+  intent: oneOf('member', 'left', 'stopping'),
   serves: BOOL,
   caughtUp: BOOL,
   lost: BOOL,
   // Command ids are encoded as signed integers, because the server gives admin commands negative ids.
-  orders: list(struct<PendingCommand>({ id: INT32, f: oneOf('join', 'leave'), untilUs: UINT })),
+  orders: list(
+    struct<PendingCommand>({ id: INT32, f: oneOf('join', 'leave', 'stop'), untilUs: UINT }),
+  ),
   mail: list(struct<MembershipState['mail'][number]>({ lsn: UINT, message: MESSAGE })),
   sweep: struct<Sweep>({
     sinceUs: UINT,
@@ -116,6 +118,8 @@ const STATE = struct<SavedState>({
   diskHealthyUntilUs: UINT,
   withheldBeats: UINT,
   outdatedBeats: UINT,
+  outageBeats: UINT,
+  conflicts: TIMES,
   counters: struct<MembershipState['counters']>({ withheldEvictions: UINT, failedSweeps: UINT }),
 });
 

@@ -70,6 +70,7 @@ export function buildInput(situation: Situation): Observer {
     detector,
     nowUs: NOW_US,
     timing: TIMING,
+    readmitUs: TIMING.stableUs,
     bugs: new Set(situation.bugs),
   };
 }

@@ -3,7 +3,7 @@ import type { MembershipTiming } from './timing.ts';
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
 import type { Random } from '../../../base/random.ts';
 import type { Config, Effects } from '../machine.ts';
-import type { View, ViewPort } from '../membership.ts';
+import { type View, type ViewPort, includesRef } from '../membership.ts';
 import type { Acceptor } from '../paxos/acceptor.ts';
 import type { Ballot } from '../paxos/ballot.ts';
 import type { Proposal } from '../paxos/proposer.ts';
@@ -19,18 +19,18 @@ export interface HeldProposal {
   readonly view: View;
 }
 
-/** Whether this node intends to be in the view, or to stay out of it until it receives a JOIN command. */
-export type Intent = 'member' | 'left';
+/** Whether this node intends to be in the view, to stay out of it until it receives a JOIN command, or to exit. */
+export type Intent = 'member' | 'left' | 'stopping';
 
 /** An admin command for the membership service. */
 export type MembershipCommand =
-  | { readonly f: 'leave' | 'join' | 'mend' | 'disk-is-healthy' }
+  | { readonly f: 'leave' | 'join' | 'stop' | 'mend' | 'disk-is-healthy' }
   | { readonly f: 'cancel'; readonly id: number };
 
 /** An admin command that has not taken effect yet. */
 export interface PendingCommand {
   readonly id: number;
-  readonly f: 'leave' | 'join';
+  readonly f: 'leave' | 'join' | 'stop';
   /** The time at which the command times out. */
   readonly untilUs: number;
 }
@@ -103,6 +103,10 @@ export interface MembershipState {
   withheldBeats: number;
   /** The number of consecutive heartbeats at which the view's record of the evicted replicas was outdated. */
   outdatedBeats: number;
+  /** The number of consecutive heartbeats at which this node has known why it cannot serve. */
+  outageBeats: number;
+  /** The incarnations whose views conflict with this node's (P-14). */
+  readonly conflicts: Map<NodeId, number>;
   readonly counters: { withheldEvictions: number; failedSweeps: number };
 }
 
@@ -117,4 +121,14 @@ export interface MembershipStep {
 /** Reports whether the named bug is injected. */
 export function hasBug(s: MembershipState, name: string): boolean {
   return s.config.bugs.has(name);
+}
+
+/** P-13: returns the acceptor, unless this node is none, has lost its disk, or knows that its log is damaged. */
+export function findVoter({ s, port }: MembershipStep): Acceptor<View> | null {
+  return port.log?.status.condition === 'damaged' ? null : s.acceptor;
+}
+
+/** Reports whether this node is a full member that has not reconciled its log yet (P-12). */
+export function isRecovering({ s, port }: MembershipStep): boolean {
+  return (port.log?.offers.length ?? 0) > 0 && includesRef(s.chosen.full, s.self);
 }

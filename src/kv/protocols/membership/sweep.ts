@@ -9,7 +9,7 @@ import { majority } from '../paxos/proposer.ts';
 import { createObserver } from './choose-view.ts';
 import { isConnected } from './connectivity.ts';
 import type { SweepPhase } from './messages.ts';
-import type { MembershipState, MembershipStep, Sweep } from './state.ts';
+import { type MembershipState, type MembershipStep, type Sweep, isRecovering } from './state.ts';
 
 /** The time for draining, as a multiple of `leaseUs`. It takes two and a half round trips, each of which may last a lease. */
 const DRAIN_LEASES = 3;
@@ -57,7 +57,7 @@ function isHolding(phase: SweepPhase | undefined): boolean {
 
 function joinSweep(step: MembershipStep, sweep: Sweep): void {
   const { s, nowUs } = step;
-  if (s.chosen.shadow.length > 0) return;
+  if (s.chosen.shadow.length > 0 || isRecovering(step)) return;
   sweep.reportUs = nowUs + s.config.timing.stableUs;
   announce(step, sweep, checkDisk(step));
   holdIfSupported(step, sweep);

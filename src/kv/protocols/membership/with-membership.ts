@@ -26,6 +26,8 @@ type Shared<M> = Pick<
   | 'messages'
   | 'records'
   | 'dataFormat'
+  | 'repairsLogs'
+  | 'stopCommand'
   | 'notice'
   | 'isWarning'
   | 'show'
@@ -54,12 +56,18 @@ export function withMembership<M extends { readonly kind: string }>(
         ...membershipMessages.kinds,
       ],
       encode: (m, w) => (isData(m) ? data.encode(m, w) : membershipMessages.encode(m, w)),
+      encodeForPrevious(m, w) {
+        if (isData(m)) return data.encodeForPrevious?.(m, w);
+        return membershipMessages.encode(m.kind === 'HB' ? { ...m, viewHash: undefined } : m, w);
+      },
       decode: (frame, r) =>
         (frame < FIRST_MEMBERSHIP_KIND ? data : membershipMessages).decode(frame, r),
     },
     firstUrgentKind: FIRST_MEMBERSHIP_KIND,
     records: withDataRecords(acceptorRecords),
-    dataFormat: 2,
+    dataFormat: 3,
+    repairsLogs: true,
+    stopCommand: { f: 'stop' },
     notice: formatNotice,
     isWarning,
     show: (m) => (isData(m) ? show(m) : formatMembershipMessage(m)),
@@ -78,7 +86,7 @@ export function withMembership<M extends { readonly kind: string }>(
     adminHelp: [
       'HERMES JOIN         rejoin after HERMES LEAVE; returns when this replica is serving',
       'HERMES LEAVE        leave the view and stay out; returns when a view without this replica is chosen',
-      'HERMES MEND         resume voting on views after a disk loss; the replica must have rejoined',
+      'HERMES MEND         succeed if this replica votes on views; one that lost its disk does so again when it has rejoined',
     ],
   };
 }

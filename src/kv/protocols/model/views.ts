@@ -8,6 +8,7 @@
 import { nodeName } from '../../../base/node-name.ts';
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
 import type { DataLog } from '../data-log.ts';
+import type { DataPath } from '../in-view.ts';
 import { type View, firstView, printView } from '../membership.ts';
 import { nextView, sweepView } from '../next-view.ts';
 import type { ScriptedCommand } from '../scripted-membership.ts';
@@ -52,6 +53,12 @@ export interface ViewsOptions<S> {
   readonly atOnce: boolean;
   /** Whether to inject the bug that promotes shadows before they have copied the data. */
   readonly promoteEarly: boolean;
+}
+
+/** Removes from a node's state what a transfer keeps only for reports and for its speed. */
+export function forgetProgress({ transfer, recovery }: DataPath): void {
+  if (transfer !== undefined) transfer.keys = transfer.of = 0;
+  if (recovery !== undefined) recovery.isChanged = false;
 }
 
 type ViewsChoice = Choice<ViewsState>;
