@@ -136,7 +136,7 @@ test('closes the PostgreSQL connection to the primary if the standby is down', a
 });
 
 test.each([postgres, mariadb, galera, mongodb])('$name does not run as root', (target) => {
-  for (const node of parseAddresses('a:1,b:2', 'r', target))
+  for (const node of parseAddresses(target === mariadb ? 'a:1' : 'a:1,b:2', 'r', target))
     for (const bootstrap of [true, false])
       expect(target.program?.(node, { bootstrap, initialMembers: ['n1', 'n2'] }).notAsRoot).toBe(
         true,

@@ -1,5 +1,11 @@
 /** The target for a single MariaDB server. See `galera.ts` for a replicated cluster. */
-import type { Knobs, NodeInfo, Program, Target } from '../src/cluster/target-api.ts';
+import {
+  type Knobs,
+  type NodeInfo,
+  type Program,
+  type Target,
+  UserError,
+} from '../src/cluster/target-api.ts';
 import { MysqlClient } from './mysql/client.ts';
 import {
   connectMysql,
@@ -96,7 +102,14 @@ function mariadb(mode: string): Target {
       optimize: optimizeTable,
     },
     passwordVariable: 'MYSQL_PWD',
-    program: (node) => mariadbProgram(node, hasBinlog ? BINLOG_OPTIONS : {}),
+    program(node) {
+      if ((node.places?.length ?? 1) > 1)
+        throw new UserError(
+          'The target mariadb is a single server, so it needs --nodes 1.',
+          'For a replicated cluster, use --target galera.',
+        );
+      return mariadbProgram(node, hasBinlog ? BINLOG_OPTIONS : {});
+    },
     ready: async (node, signal) => (await MysqlClient.open(node, signal)).close(),
     setup: createTable,
     teardown: dropDatabase,
