@@ -198,6 +198,7 @@ export async function locate(
   const kind = await fileKind(argument);
   if (kind === 'pipe' || (kind === 'file' && REDIRECTED_FILE.test(argument)))
     return { history: await spool(argument), pipe: argument };
+  if (kind === 'directory') await rejectHunt(argument);
   const etcdReport = kind === undefined ? undefined : await findEtcdReport(resolve(argument));
   if (etcdReport !== undefined) return { history: etcdReport };
   const found =
@@ -220,6 +221,18 @@ export async function locate(
       ? `${argument} contains no history.jsonl, history.edn or run directories.`
       : `cannot find the history ${argument}: no such file or directory, and no run in ${store} has that seed.`,
     'Specify a run directory, a file in it or a seed, or omit the argument to use the latest run.',
+  );
+}
+
+/** A hunt has no history of its own, and the verdict on one of its runs is not that of the hunt. */
+async function rejectHunt(directory: string): Promise<void> {
+  if ((await fileKind(join(directory, 'hunt.json'))) !== 'file') return;
+  const runs = newestFirst(await runsIn(directory)).map((dir) =>
+    join(directory, relative(directory, dir)),
+  );
+  throw new UserError(
+    `${directory} is the directory of a hunt, not of a run.`,
+    `Its report is ${join(directory, RUN_FILES.report)}. ${runs.length === 0 ? 'It kept no runs, because a hunt keeps only failed ones.' : `Specify one of its runs, such as ${runs[0]}; hermes runs --store ${shellQuote(directory)} lists them.`}`,
   );
 }
 
