@@ -42,7 +42,7 @@ describe.each(FINDINGS)('$id: the client history of $trace', ({ trace }) => {
     ['ours', true],
   ])('under the rules "%s", linearizable is %s', async (rules, valid) => {
     const { events } = await runNamedTrace(trace, { rules });
-    const history = { header: { hermes: 1 as const }, events: toHistory(events) };
+    const history = { header: { hermes: 1 as const }, events: toHistory(events), nemesis: [] };
     const options = { checkers: ['linearizable'], model: 'append-kv' } as const;
     expect(checkHistory(history as never, options).valid).toBe(valid);
   });

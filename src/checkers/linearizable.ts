@@ -10,6 +10,7 @@ import type { History, HistoryEvent } from '../history/event.ts';
 import { type Call, type KeyName, isOk, toOp } from './calls.ts';
 import { type KeyCalls, callsByKey, pairCalls } from './pair-calls.ts';
 import type { Model } from './checker.ts';
+import { listTotalCrashes } from './linearizability/anomaly-form.ts';
 import { buildAnomaly } from './linearizability/evidence.ts';
 import {
   type Algorithm,
@@ -122,6 +123,7 @@ class LinearizabilityCheck {
   /** A model or the name of a built-in one. */
   readonly #model: string | Model<unknown> | undefined;
   readonly #parts: readonly KeyCalls[];
+  readonly #crashesNs: readonly number[];
   readonly #prefetcher: Prefetcher;
   readonly #search: KeySearch;
   readonly #sum: KeySummary;
@@ -144,6 +146,7 @@ class LinearizabilityCheck {
       (this.#model.partition !== undefined || request.independent !== true)
         ? partitionHistory(history.events, this.#model)
         : callsByKey(history.events);
+    this.#crashesNs = listTotalCrashes(history.nemesis);
     this.#prefetcher = new Prefetcher(history.events);
     this.#countsReads = request.nilRead === 'any' && this.#parts.some((part) => part.hasNilRead);
     this.#sum = emptySummary(0, this.#parts.length);
@@ -261,7 +264,9 @@ class LinearizabilityCheck {
     switch (result.type) {
       case 'invalid':
         if (this.#bruteForceAgrees(key, task, false))
-          this.#sum.anomalies.push(buildAnomaly(key, task, keyResult, result.conflict));
+          this.#sum.anomalies.push(
+            buildAnomaly(key, task, keyResult, result.conflict, this.#crashesNs),
+          );
         return;
       case 'not-applicable': {
         const why = `${keyName(key)} cannot be checked with zones: ${result.why}.`;

@@ -109,3 +109,35 @@ test.each([
   const anomalies = verdict.valid === false ? verdict.anomalies : [];
   expect(anomalies.map(({ form }) => form)).toEqual([expected]);
 });
+
+/** Each step is `NODE OPERATION`, `NODE refuses` for a failed read, or `power` for a crash of all nodes. */
+test.each([
+  ['n1 write 1; n1 read null', 'lost write'],
+  ['n1 write 1; n1 read null; n1 read 1', 'stale read'],
+  ['n1 write 1; n1 read null; n1 write 2; n1 read 2', 'stale read'],
+  ['n1 write 1; power; n1 read null; n1 write 2; n1 read 2', 'lost write'],
+  ['n1 write 1; power; n2 read null; n1 read 1', 'stale read'],
+  ['n1 write 1; n1 read 1; n2 read null', 'stale read'],
+  ['n1 write 1; n1 read 1; n2 read null; n1 refuses', 'lost write'],
+])('%s has the form %s', (text, form) => {
+  const steps = text.split('; ').map((step) => step.split(/ (.*)/));
+  const lines = steps.flatMap(([, op = 'refuses'], i) =>
+    op === 'refuses'
+      ? [`${i} invoke read`, `${i} fail read`]
+      : [`${i} invoke ${op.replace(/^read.*/, 'read')}`, `${i} ok ${op}`],
+  );
+  const history = parseTestHistory(lines.join('\n'), { initial: null });
+  const events = history.events.map((each) => ({
+    ...each,
+    node: steps[Number(each.process)]?.[0] ?? '',
+  }));
+  const nemesis = events
+    .filter(({ node, type }) => node === 'power' && type === 'invoke')
+    .map(({ time }) => ({ f: 'start power', time, value: { shape: 'all' } }) as never);
+  const verdict = checkHistory({
+    ...history,
+    events: events.filter(({ node }) => node !== 'power'),
+    nemesis,
+  });
+  expect(verdict.valid === false && verdict.anomalies.map((each) => each.form)).toEqual([form]);
+});

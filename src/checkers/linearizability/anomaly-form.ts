@@ -3,7 +3,7 @@
  * already been verified, so it never affects a verdict.
  */
 import type { Value } from '../../base/operation.ts';
-import type { HistoryEvent } from '../../history/event.ts';
+import type { HistoryEvent, NemesisEvent } from '../../history/event.ts';
 import { type Call, isFailed, isOk } from '../calls.ts';
 import type { KeyTask } from './check-key.ts';
 import { type Conflict, isObservation } from './conflict.ts';
@@ -20,11 +20,19 @@ export interface Classification {
 const LOST_UPDATE: Classification = { form: 'lost update' };
 const STALE_READ: Classification = { form: 'stale read' };
 
+/** Returns the times at which a fault crashed all nodes. */
+export function listTotalCrashes(nemesis: readonly NemesisEvent[]): number[] {
+  return nemesis
+    .filter(({ f, value }) => /^start (?:kill|power)$/.test(f) && value?.['shape'] === 'all')
+    .map(({ time }) => time);
+}
+
 /** Returns undefined if the evidence is unconfirmed or has none of the common forms. */
 export function classifyConflict(
   task: KeyTask,
   conflict: Conflict,
   evidence: Evidence,
+  crashesNs: readonly number[] = [],
 ): Classification | undefined {
   const { calls, kind } = task;
   if (!evidence.confirmed || !['register', 'list', 'set'].includes(kind ?? '')) return undefined;
@@ -40,14 +48,26 @@ export function classifyConflict(
   const missed = cited.findLast((call) => call.ret < culprit.call && precedes(task, seen, call));
   if (missed === undefined) return undefined;
   if (!isObservation(culprit)) return LOST_UPDATE;
-  return isObservation(missed) ? STALE_READ : classifyMiss(task, missed, culprit);
+  // One read cannot tell a lagging replica from lost data, so the other observations decide.
+  const rules = [isLostInCrash, isSuperseded, isFinallyMissing, isMissingEverywhere];
+  if (!rules.some((rule) => rule(task, missed, culprit, crashesNs))) return STALE_READ;
+  // The write that an earlier read has observed may be indeterminate, or absent from the evidence.
+  if (isObservation(missed)) return { form: 'lost write' };
+  return { form: 'lost write', lost: missed, lastSeenNs: findLastSeenNs(task, missed, culprit) };
 }
 
-/** One read cannot tell a lagging replica from lost data, so the other observations decide. */
-function classifyMiss(task: KeyTask, write: Call, read: Call): Classification {
-  const rules = [isSuperseded, isFinallyMissing, isMissingEverywhere];
-  if (!rules.some((rule) => rule(task, write, read))) return STALE_READ;
-  return { form: 'lost write', lost: write, lastSeenNs: findLastSeenNs(task, write, read) };
+/** Returns whether all nodes crashed before `read`, and the value was never seen again. A later write may hide that from the final reads. */
+function isLostInCrash(
+  { calls, kind }: KeyTask,
+  missed: Call,
+  read: Call,
+  crashesNs: readonly number[],
+): boolean {
+  const value = stateShown(missed);
+  const crashNs = crashesNs.findLast((ns) => ns > missed.invoke.time && ns < (read.end?.time ?? 0));
+  if (kind !== 'register' || value === undefined || crashNs === undefined) return false;
+  const isSeen = (call: Call): boolean => call !== missed && equal(stateBefore(call), value);
+  return !calls.some((call) => call.invoke.time > crashNs && isSeen(call));
 }
 
 function findLastSeenNs(task: KeyTask, write: Call, read: Call): number {
@@ -73,17 +93,25 @@ function isSuperseded({ calls, kind }: KeyTask, write: Call, read: Call): boolea
   );
 }
 
-/** Returns whether the last observations of all nodes, of which there must be several, lack the write. */
+/** Returns whether the last observations of all nodes lack the write. There must be several, unless only one node serves. */
 function isFinallyMissing(task: KeyTask, write: Call, read: Call): boolean {
   const later = task.calls.filter(
     (call) => call.call > write.ret && stateBefore(call) !== undefined,
   );
   const lastByOrigin = new Map(later.map((call) => [origin(call), call]));
-  const last = [...lastByOrigin.values()].toSorted((x, y) => x.call - y.call);
+  // A former leader may have seen the write before it began to refuse all reads.
+  const serving = new Map(task.calls.map((call) => [origin(call), call]));
+  for (const [node, call] of serving)
+    if (call.invoke.f === 'read' && isFailed(call)) serving.delete(node);
+  const last = [...lastByOrigin.values()]
+    .filter((call) => serving.has(origin(call)) || call.call >= read.call)
+    .toSorted((x, y) => x.call - y.call);
   // Unlike a node, a process may have ended long before the write was lost.
   const final = read.invoke.node === undefined ? last.slice(-2) : last;
+  const isOnlyNode = serving.size === 1 && serving.has(read.invoke.node ?? '');
   return (
-    final.length > 1 && final.every((call) => precedes(task, stateBefore(call) as Value, write))
+    (final.length > 1 || isOnlyNode) &&
+    final.every((call) => precedes(task, stateBefore(call) as Value, write))
   );
 }
 
@@ -92,7 +120,7 @@ function isMissingEverywhere({ calls, kind }: KeyTask, write: Call, read: Call):
   if (kind !== 'register') return false;
   const finds = (call: Call, state: Value | undefined): boolean =>
     equal(stateBefore(call), state as Value);
-  const lastSeen = calls.findLast((call) => finds(call, stateAfter(write)));
+  const lastSeen = calls.findLast((call) => finds(call, stateShown(write)));
   const since = Math.max(write.ret, lastSeen?.call ?? 0);
   const stale = calls.filter((call) => call.call > since && finds(call, stateBefore(read)));
   const nodes = new Set(stale.map(({ invoke }) => invoke.node));
@@ -107,7 +135,7 @@ function precedes({ calls, kind, initial, hasAdd }: KeyTask, state: Value, call:
     const present = new Set(toElements(state).map((element) => JSON.stringify(element)));
     return elements.some((element) => !present.has(JSON.stringify(element)));
   }
-  const newer = isObservation(call) ? stateBefore(call) : stateAfter(call);
+  const newer = stateShown(call);
   if (newer === undefined || equal(state, newer)) return false;
   if (equal(state, initial) || (hasAdd && state === (initial ?? 0))) return true;
   if (equal(stateBefore(call), state)) return true;
@@ -125,6 +153,11 @@ function stateBefore(call: Call): Value | undefined {
   if (invoke.f === 'read') return end?.value;
   if (invoke.f === 'cas') return toElements(invoke.value)[0];
   return invoke.f === 'getset' ? end?.result : undefined;
+}
+
+/** Returns the state that an operation wrote or, if it changed nothing, observed. */
+function stateShown(call: Call): Value | undefined {
+  return isObservation(call) ? stateBefore(call) : stateAfter(call);
 }
 
 /** Returns the value that an update may have left in a register. */

@@ -45,13 +45,14 @@ export function buildAnomaly(
   task: KeyTask,
   keyResult: KeyResult,
   conflict: Conflict,
+  crashesNs?: readonly number[],
 ): Anomaly {
   const { calls } = task;
   const candidateEvidence = findEvidence(task, keyResult, conflict);
   const evidence =
     task.verdictOnly === true ? candidateEvidence : withCulprit(task, candidateEvidence);
   const invocationIndex = (row: number): number => (calls[row] as Call).invoke.index;
-  const { form, lost, lastSeenNs } = classifyConflict(task, conflict, evidence) ?? {};
+  const { form, lost, lastSeenNs } = classifyConflict(task, conflict, evidence, crashesNs) ?? {};
   const loss = lost === undefined ? '' : `The acknowledged ${describeOperation(lost)} was lost. `;
   return {
     type: 'nonlinearizable',
