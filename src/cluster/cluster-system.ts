@@ -64,6 +64,7 @@ export class ClusterSystem implements System {
   readonly leader?: NonNullable<System['leader']>;
   readonly exec?: NonNullable<System['exec']>;
   readonly erase?: NonNullable<System['erase']>;
+  readonly restart?: NonNullable<System['restart']>;
   readonly disks?: NonNullable<System['disks']>;
   readonly maintain?: NonNullable<System['maintain']>;
   startupMs: number | undefined;
@@ -105,6 +106,7 @@ export class ClusterSystem implements System {
     if (client.name !== '') {
       this.exec = (node, argv) => client.call('execInside', { node, argv });
       this.erase = (node) => client.call('erase', { node });
+      this.restart = (node) => void client.call('restartWhenFree', { node }).catch(() => {});
     }
     if (client.name !== '' && !this.#outlivesRun) {
       this.disks = {
@@ -234,6 +236,9 @@ export class ClusterSystem implements System {
     this.#listeners.push(fn);
     for (const text of this.#notes) fn({ type: 'note', text });
     for (const exit of this.#excusedExits) fn(exit);
+    const { client, own } = this.#options;
+    if (own === undefined && client.name !== '')
+      client.call('repeatManualFaults', {}).catch(() => {});
   }
 
   run(): Promise<void> {

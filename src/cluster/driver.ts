@@ -126,7 +126,7 @@ export interface Placement {
 
 /**
  * `stop` asks the process to exit, and kills it after a second at most. `shutdown` gives it as long as an operator would:
- * 10 s, unless the cluster defines another period.
+ * 10 s, unless the cluster defines another period. It returns false if the process then had to be killed.
  */
 export type Signal = 'pause' | 'resume' | 'kill' | 'stop' | 'shutdown';
 

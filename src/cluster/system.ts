@@ -20,6 +20,8 @@ export interface System {
   readonly exec?: (node: NodeName, argv: readonly string[]) => Promise<string>;
   /** Removes the files of a node that is down. */
   readonly erase?: (node: NodeName) => Promise<void>;
+  /** Starts a node that has crashed, once no fault keeps it down. It is present only if hermes controls real nodes. */
+  readonly restart?: (node: NodeName) => void;
   /** The nodes' disks, and the target's maintenance operations. They are present only if hermes started the nodes. */
   readonly disks?: SystemDisks;
   readonly maintain?: (node: NodeName, operation: string) => Promise<void>;
@@ -115,6 +117,7 @@ export type SystemEvent =
   | { readonly type: 'status'; readonly node: NodeName; readonly status: NodeStatus }
   | { readonly type: 'note'; readonly text: string }
   | ({ readonly type: 'missing' } & MissingNode)
+  | ({ readonly type: 'manual-fault' } & ManualFault)
   /** The target's `connect` threw, or its `invoke` threw a programming error. */
   | {
       readonly type: 'client-error';
@@ -139,6 +142,13 @@ export type SystemEvent =
       readonly log: readonly string[];
       readonly hint?: string;
     };
+
+/** A fault that `hermes cluster` has injected or healed. */
+export interface ManualFault {
+  readonly phase: 'start' | 'stop';
+  readonly fault: Fault;
+  readonly report: FaultReport;
+}
 
 /** A node that a fault has removed, and that could not be made a member again. */
 export interface MissingNode {

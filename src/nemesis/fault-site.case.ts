@@ -3,7 +3,7 @@ import { nodeId } from '../base/node-name.ts';
 import type { NodeName, NodeStatus } from '../base/operation.ts';
 import type { DiskRequest, DiskResult } from './disk-requests.ts';
 import type { Fault } from './fault.ts';
-import type { FaultSite } from './fault-site.ts';
+import type { FaultSite, Shutdown } from './fault-site.ts';
 import { fromSync, fromCallback, type Work } from './work.ts';
 
 const NAMES = ['n1', 'n2', 'n3'];
@@ -86,7 +86,9 @@ export class Lab implements FaultSite {
     return fromSync(() => void this.still.get(node)?.delete(fault));
   }
 
-  readonly shutDown = (node: NodeName): Work<boolean> => this.kill(node);
+  readonly shutDown = function* (this: Lab, node: NodeName): Work<Shutdown> {
+    return (yield* this.kill(node)) ? 'graceful' : 'down';
+  }.bind(this);
 
   kill(node: NodeName): Work<boolean> {
     return fromSync(() => {

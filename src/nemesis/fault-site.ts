@@ -10,6 +10,9 @@ import type { Work } from './work.ts';
 /** A fault's counters by name, such as packets dropped or milliseconds paused. */
 export type Counters = Readonly<Record<string, number>>;
 
+/** How a node has stopped. With `down`, it was not running, and with `forced`, it had to be killed. */
+export type Shutdown = 'down' | 'graceful' | 'forced';
+
 export interface FaultSite {
   /** Returns the names of the cluster's current nodes. */
   nodes(): readonly NodeName[];
@@ -26,8 +29,8 @@ export interface FaultSite {
   resume(node: NodeName, fault: number): Work<void>;
   /** Kills a node. Yields false if it was already down. */
   kill(node: NodeName): Work<boolean>;
-  /** Stops a node gracefully. Yields false if it was already down. */
-  readonly shutDown?: (node: NodeName) => Work<boolean>;
+  /** Asks a node to stop, and kills it if it has not done so in time. */
+  readonly shutDown?: (node: NodeName) => Work<Shutdown>;
   /** Restarts a node with its existing disk. Yields false if it is already running. */
   start(node: NodeName): Work<boolean>;
   readonly links: LinkInjector;
@@ -52,7 +55,7 @@ export interface Controllers {
 
 export interface Upgrades {
   /** Shuts a node down gracefully, and makes its later starts use the new build. */
-  replace(node: NodeName): Work<boolean>;
+  replace(node: NodeName): Work<Shutdown>;
   /** Throws unless a node that has just started keeps running for `ms` milliseconds. */
   confirm(node: NodeName, ms: number): Work<void>;
 }

@@ -48,6 +48,7 @@ export abstract class Container {
   #gone: Promise<void> = Promise.resolve();
   #onDie: (code: number) => void = () => {};
   #exitedAt = '0';
+  #exitCode = 0;
   /** The size of the log at the end of the previous incarnation. The event of a start may follow the first output. */
   #logOffset: number | undefined;
   #expected = false;
@@ -92,7 +93,7 @@ export abstract class Container {
     this.#expected = true;
     const changed = await sendCommand(engine, this.name, COMMANDS[signal]);
     await waitAtMost(EXIT_TIMEOUT_MS, this.#gone);
-    return changed;
+    return changed && (signal !== 'shutdown' || SIGNALS[this.#exitCode] !== 'SIGKILL');
   }
 
   /** Handles the engine's events in order. */
@@ -105,6 +106,7 @@ export abstract class Container {
       this.started = Promise.withResolvers();
     } else if (action === 'die') {
       this.#exitedAt = time;
+      this.#exitCode = exitCode;
       this.pid = undefined;
       this.setState('down');
       this.#onDie(exitCode);

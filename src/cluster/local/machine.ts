@@ -77,7 +77,8 @@ export class Machine implements Driver {
     let changed: boolean;
     if (signal === 'kill') changed = await process.kill();
     else if (signal === 'stop') changed = await process.stop(GRACE_MS);
-    else if (signal === 'shutdown') changed = await process.stop(SHUTDOWN_MS);
+    else if (signal === 'shutdown')
+      changed = (await process.stop(SHUTDOWN_MS)) && !process.wasForced;
     else changed = await process.hold(signal === 'pause');
     this.#report(node);
     return changed;

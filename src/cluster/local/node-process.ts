@@ -47,6 +47,8 @@ export class NodeProcess {
   /** Resolves when the most recently started process has exited. */
   #gone: Promise<void> = Promise.resolve();
   readonly logFile: string;
+  /** Whether the latest `stop` had to kill a process. */
+  wasForced = false;
   readonly #onExit: (exit: Exit) => void;
   #child: ChildProcess | undefined;
   readonly #census: NodeCensus;
@@ -175,9 +177,10 @@ export class NodeProcess {
     this.#stoppingGroup = pid;
     if (this.#userCommand === undefined) sendSignal(-pid, 'SIGTERM');
     else void terminateTree(pid, this.#userCommand, () => this.#stoppingGroup !== pid);
+    this.wasForced = false;
     if (!(await awaitExit(graceMs))) {
       sendSignal(-pid, 'SIGINT');
-      await awaitExit(graceMs / 2);
+      this.wasForced = !(await awaitExit(graceMs / 2));
     }
     this.#stoppingGroup = undefined;
     if (this.#child === child) {

@@ -2,6 +2,7 @@ import { renameSync, writeFileSync } from 'node:fs';
 import { type FaultEngine, rejectionReport } from '../../nemesis/engine.ts';
 import { FAULT_KINDS, type Fault, type FaultReport } from '../../nemesis/fault.ts';
 import { toPromise } from '../../nemesis/work.ts';
+import type { ManualFault } from '../system.ts';
 
 /** The number of attempts to heal a fault whose run has disconnected, and the delay between them. */
 const HEAL_ATTEMPTS = 5;
@@ -11,6 +12,9 @@ const FIRST_MANUAL_ID = 1_000_001;
 
 /** Tracks a cluster's active faults. Scheduled faults are healed when the run that injected them disconnects. */
 export class ActiveFaults {
+  /** Called when a manual fault has been injected or healed, so that a run can record it. */
+  onManualFault: (change: ManualFault) => void = () => {};
+  readonly #manual = new Map<number, ManualFault>();
   readonly #engine: FaultEngine;
   readonly #file: string;
   readonly #stopping: AbortSignal;
@@ -26,6 +30,11 @@ export class ActiveFaults {
 
   get list(): readonly Fault[] {
     return [...this.#active.values()].map(({ fault }) => fault);
+  }
+
+  /** The injections of the manual faults that are active. */
+  get manual(): readonly ManualFault[] {
+    return [...this.#manual.values()];
   }
 
   /**
@@ -44,13 +53,21 @@ export class ActiveFaults {
     this.#write();
     const report = await toPromise(this.#engine.inject(fault));
     if (report.error !== undefined) this.#forget(fault.id);
+    else if (isManual) {
+      const injection = { phase: 'start', fault, report } as const;
+      this.#manual.set(fault.id, injection);
+      this.onManualFault(injection);
+    }
     return report;
   }
 
   async undo(id: number): Promise<FaultReport> {
     const report = await toPromise(this.#engine.undo(id));
     // A fault that could not be healed stays listed, so that `heal` can retry it.
-    if (report.left !== true) this.#forget(id);
+    if (report.left === true) return report;
+    const injection = this.#manual.get(id);
+    this.#forget(id);
+    if (injection !== undefined) this.onManualFault({ ...injection, phase: 'stop', report });
     return report;
   }
 
@@ -71,6 +88,7 @@ export class ActiveFaults {
 
   #forget(id: number): void {
     this.#active.delete(id);
+    this.#manual.delete(id);
     this.#write();
   }
 

@@ -2,7 +2,7 @@
 import type { NodeName } from '../../base/operation.ts';
 import { sleep } from '../../base/timers.ts';
 import type { Fault } from '../../nemesis/fault.ts';
-import type { FaultSite, Members } from '../../nemesis/fault-site.ts';
+import type { FaultSite, Members, Shutdown } from '../../nemesis/fault-site.ts';
 import { fromPromise } from '../../nemesis/work.ts';
 import type { Target } from '../target.ts';
 import { clientNodes, findNode } from '../find-node.ts';
@@ -25,6 +25,11 @@ const READY_TIMEOUT_MS = 1_000;
 export function createClusterFaultSite(context: FaultSiteContext): FaultSite {
   const { cluster, programs, members, config } = context;
   const { driver, linkFaults } = cluster;
+  const shutDown = async (node: NodeName, stop: () => Promise<boolean>): Promise<Shutdown> => {
+    const wasDown = cluster.isDown(node);
+    const isGraceful = await stop();
+    return wasDown ? 'down' : isGraceful ? 'graceful' : 'forced';
+  };
   return {
     nodes: () => cluster.infos.map(({ name }) => name),
     members,
@@ -35,7 +40,7 @@ export function createClusterFaultSite(context: FaultSiteContext): FaultSite {
     pause: (node, fault) => fromPromise(() => cluster.pause(node, fault)),
     resume: (node, fault) => fromPromise(() => cluster.resume(node, fault)),
     kill: (node) => fromPromise(() => cluster.kill(node)),
-    shutDown: (node) => fromPromise(() => driver.signal(node, 'shutdown')),
+    shutDown: (node) => fromPromise(() => shutDown(node, () => driver.signal(node, 'shutdown'))),
     start: (node) => fromPromise(() => cluster.restart(node)),
     links: {
       inject: (fault) => fromPromise(() => linkFaults.inject(fault as Fault)),
@@ -51,7 +56,7 @@ export function createClusterFaultSite(context: FaultSiteContext): FaultSite {
     },
     ...(config.hasUpgrade && {
       upgrades: {
-        replace: (node) => fromPromise(() => cluster.replace(node)),
+        replace: (node) => fromPromise(() => shutDown(node, () => cluster.replace(node))),
         confirm: (node, ms) => fromPromise(() => cluster.confirm(node, ms)),
       },
     }),

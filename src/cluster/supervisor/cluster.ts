@@ -219,14 +219,14 @@ export class Cluster {
     return this.driver.awaitWrite?.(node) ?? awaitWrite(this.#member(node).dataDir);
   }
 
-  /** Shuts a member down, and makes its later starts use the new build. */
+  /** Shuts a member down, and makes its later starts use the new build. Returns false unless it stopped gracefully. */
   async replace(node: NodeName): Promise<boolean> {
     const member = this.#member(node);
     const { upgrade } = member;
     if (upgrade === undefined) throw new Error(`${node} has no build to upgrade to`);
-    await this.driver.signal(node, 'shutdown');
+    const isGraceful = await this.driver.signal(node, 'shutdown');
     member.programs = { first: upgrade, again: upgrade };
-    return true;
+    return isGraceful;
   }
 
   /** Changes what a member runs from its next start on. */

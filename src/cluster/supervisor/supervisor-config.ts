@@ -139,6 +139,9 @@ export interface ControlCalls {
   awaitReadiness: { args: { ms: number }; result: void };
   /** Restarts a node with its existing data. Returns false if it is already running. */
   restart: { args: { node: NodeName }; result: boolean };
+  restartWhenFree: { args: { node: NodeName }; result: void };
+  /** Sends the caller the events of the manual faults that are already active. */
+  repeatManualFaults: { args: object; result: void };
   /** Creates and starts a new node. */
   add: { args: Record<never, never>; result: NodeInfo };
   /** Stops a node permanently and removes its resources and data. */

@@ -91,6 +91,7 @@ export class Supervisor {
     this.#members = members;
     this.#engine = engine;
     this.#faults = new ActiveFaults(engine, FILES.faults(config.dir), signal);
+    this.#faults.onManualFault = (change) => this.#emit({ type: 'manual-fault', ...change });
   }
 
   handleEvent(event: DriverEvent): void {
@@ -260,6 +261,10 @@ export class Supervisor {
       undo: ({ id }) => this.#faults.undo(id),
       awaitReadiness: ({ ms }) => cluster.driver.awaitReadiness?.(ms),
       restart: ({ node }) => cluster.restart(node),
+      restartWhenFree: ({ node }) => this.#restart(node),
+      repeatManualFaults: () => {
+        for (const change of this.#faults.manual) caller.emit({ type: 'manual-fault', ...change });
+      },
       add: async () => cluster.add(await this.#getTarget()),
       remove: ({ node }) => cluster.remove(node),
       retire: ({ node }) => cluster.retire(node),

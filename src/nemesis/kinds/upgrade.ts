@@ -2,8 +2,8 @@
  * One step of a rolling upgrade: a node shuts down gracefully, and starts again on its data with the new build. The kind
  * has no shapes, because `--upgrade-to` plans its steps and `--nemesis` never draws one.
  */
-import { forEachNode } from '../begin.ts';
 import type { FaultKindSpec } from '../kind.ts';
+import { shutDownNodes } from './restart.ts';
 
 export const NO_UPGRADE = 'upgrades are planned by --upgrade-to, not by --nemesis';
 
@@ -23,7 +23,7 @@ export const upgrade: FaultKindSpec = {
     const { upgrades } = site;
     if (upgrades === undefined) throw new Error(NO_UPGRADE);
     active.down = active.nodes;
-    yield* forEachNode(active, (node) => upgrades.replace(node));
+    yield* shutDownNodes(active, (node) => upgrades.replace(node));
     active.undo = function* () {
       const { nodes, counters, fault } = active;
       try {
