@@ -70,7 +70,7 @@ test.each([
   expect(alone?.stdout.includes('the run was')).toBe(ofRun !== ofHistory);
 });
 
-test("prints a run's caveat and the finding that it resembles below the evidence", async () => {
+test("prints a run's caveat above the evidence, and the finding that it resembles below it", async () => {
   const run = mkdtempSync(join(dir, 'run-'));
   copyFileSync(INVALID, join(run, 'history.jsonl'));
   const flags = ['--target', 'redis', '--nemesis', 'kill', '--bin', process.execPath];
@@ -79,7 +79,7 @@ test("prints a run's caveat and the finding that it resembles below the evidence
   const { code, stdout } = await check(run);
   expect(code).toBe(1);
   expect(stdout.replaceAll(/\s+/g, ' ')).toMatch(
-    /^✘ invalid .* to show it.* caveat This is probably not a bug: .* --mode no-failover, .* resembles redis-lost-writes/,
+    /^✘ invalid .* caveat This is probably not a bug: .* --mode no-failover, .* to show it.* resembles redis-lost-writes/,
   );
   expect(readFileSync(join(run, 'history.check.html'), 'utf8')).toMatch(
     /<\/h1>[^]*<dl>\s*<dt>caveat[^]*<a href="https:\/\/aphyr\.com/,

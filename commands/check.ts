@@ -177,6 +177,9 @@ export default class CheckCommand extends HermesCommand {
     verify: Flags.boolean({
       description: 'confirm the result by brute force for every key that is small enough',
     }),
+    known: Flags.string({
+      description: 'a file of signatures that do not affect the exit code, one per line',
+    }),
     store: Flags.string({ default: 'histories', description: 'directory of recorded runs' }),
   };
 
@@ -191,7 +194,12 @@ export default class CheckCommand extends HermesCommand {
     const { checkProgress } = await import('../src/report/check-progress.ts');
     const { isUnreadFileOnStdin } = await import('../src/history/spool.ts');
     const { wantsColor } = await import('../src/report/text.ts');
+    const { formatKnown } = await import('../src/report/known-text.ts');
+    const { acceptKnown } = await import('../src/checkers/known-failures.ts');
+    const { worst } = await import('../src/checkers/verdict.ts');
     const { verdictLine } = await import('../src/report/verdict-text.ts');
+    const { readKnown } = await import('../src/cli/read-known.ts');
+    const knownSignatures = [...(await readKnown(flags.known))];
     const { verify, store } = flags;
     const memory = parseMemoryMb(flags['check-memory']);
     const checkOptions = toCheckJob(flags);
@@ -199,7 +207,9 @@ export default class CheckCommand extends HermesCommand {
       ...checkOptions,
       store,
       map: await parseColumnMap(flags.map?.join()),
-      verdictOnly: flags['verdict-only'],
+      knownSignatures,
+      // A signature needs the evidence.
+      verdictOnly: flags['verdict-only'] && knownSignatures.length === 0,
       typed: this.typed(raw, ['report', 'open', 'store', 'verdict-only']),
       request: {
         ...checkOptions.request,
@@ -261,10 +271,12 @@ export default class CheckCommand extends HermesCommand {
       if (isBatch && !flags['verdict-only'] && !isBrief) this.log('');
     }
     if (isBatch && !flags['verdict-only']) this.log(countVerdicts(reports));
+    const documents = reports.filter(isFileReport).map((report) => report.document);
+    for (const line of formatKnown(documents)) this.log(line);
     const page = reports.filter(isFileReport).find((report) => report.page !== undefined)?.page;
     if (flags.open) await this.browse(page ?? (await findReport(histories[0], store)));
     const document = combineDocuments(reports);
-    this.exitWith(document.valid);
+    this.exitWith(worst(documents.map(acceptKnown)));
     if (!reports.every(isFileReport)) process.exitCode = EXIT.user;
     return document;
   }

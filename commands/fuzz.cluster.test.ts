@@ -337,7 +337,7 @@ describe('signals', () => {
     await ended;
     await expect.poll(replicas, { timeout: 20_000 }).toEqual([]);
     const { code, stdout } = await hermes('check', '23', '--store', store).ended;
-    expect(stdout).toMatch(/^✔ valid/);
-    expect(code).toBe(0);
+    expect(stdout).toMatch(/^\? unknown +The run has no results[^]*no anomaly so far/);
+    expect(code).toBe(2);
   });
 });

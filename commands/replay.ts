@@ -55,6 +55,9 @@ export default class ReplayCommand extends HermesCommand {
       default: 'sim',
       description: 'scenarios: runtime of the replicas',
     })(),
+    known: Flags.string({
+      description: 'a file of signatures that do not affect the exit code, one per line',
+    }),
     store: Flags.string({ default: 'histories', description: 'directory of recorded runs' }),
   };
   static override overview = {
@@ -70,8 +73,10 @@ export default class ReplayCommand extends HermesCommand {
       return this.config.runCommand('maelstrom:replay', [args.run, ...json]);
     }
     const { replay } = await import('../src/cli/replay/replay.ts');
+    const { readKnown } = await import('../src/cli/read-known.ts');
     const { valid, document } = await replay({
       ...flags,
+      knownSignatures: [...(await readKnown(flags.known))],
       run: args.run,
       trace: flags['verify-trace'],
       shellAt: flags['shell-at'],

@@ -85,8 +85,10 @@ test('the page describes exactly the fields that hermes check prints', async () 
   ]);
   const described = await fieldsAfter('For a single history, the document has these fields:');
   const seen = new Set(documents.flatMap((document) => Object.keys(document)));
-  // None of the examples is a weak pass.
-  expect(new Set([...seen, 'weak', 'weakReason'])).toEqual(new Set(described));
+  // None of the examples is a weak pass, or has --known.
+  expect(new Set([...seen, 'weak', 'weakReason', 'known', 'remainder'])).toEqual(
+    new Set(described),
+  );
   const anomalies = documents.flatMap((document) => document.anomalies);
   // None of the examples has a watch or a crash.
   expect(new Set([...anomalies.flatMap((anomaly) => Object.keys(anomaly)), 'form'])).toEqual(

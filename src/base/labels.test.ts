@@ -17,7 +17,7 @@ const sources = globSync(
   .map((file) => readFileSync(join(ROOT, file), 'utf8').replaceAll(/\/\*\*[^]*?\*\//g, ''));
 
 /** Matches the source of a file that creates typed lines. */
-const HAS_LINES = /\b(?:Line|withText|labelled|labelRows)\b.* from '.*\/text\.ts'/;
+const HAS_LINES = /\b(?:Line|withText|labelled|labelRows)\b[^;]* from '.*\/text\.ts'/;
 /** Matches `['label', text]`, but neither a command nor a longer row of a table. */
 const IN_LINE = /\[\s*'(?!hermes )([a-z][a-z\d -]*)',(?!\s*(?:\.\.\.|'[^']*',\s*['.]))/g;
 const IN_CALL = /\b(?:labelRows|featureLine)\(\s*'([a-z][a-z -]*)'/g;

@@ -41,6 +41,7 @@ const VERDICT = {
     'The entries of hermes findings for this system, version and type of anomaly, with their sources. The cause may still be another.',
   'self-check':
     'How many violations that hermes injected into copies of the history the checker detected.',
+  signature: 'The name of a failure. Add this line to the file in --known to accept the failure.',
   sometimes: 'The result of an assertion that must hold for at least one observation.',
   violated: 'The assertions of a suite that were violated.',
   weak: 'Why the pass could have missed a violation, and what to change. The exit code is still 0.',
@@ -93,7 +94,7 @@ const RUN = {
   recorder:
     'The event loop delay of hermes itself, which is shown if the machine was busy enough to inflate the latencies.',
   shortfall:
-    'The number of operations in --ops, or the rate in --rate, that the run did not reach.',
+    'The number of operations in --ops, or the rate in --rate, that the run did not reach, or a long outage.',
   skipped: 'The faults or workloads that could not be used, with the reasons.',
   stall: 'The longest time for which updates were waiting and none succeeded.',
   tested: 'The system that was tested, how it ran, and for how long.',

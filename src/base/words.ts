@@ -436,7 +436,7 @@ A benchmark in which requests are sent on a fixed schedule, whether or not earli
 hermes bench --rate 5000
 
 outage, gap, availability gap, recovery, back
-A period during which the clients of a running node are not served. The recovery time is measured from the end of a fault until all nodes serve again. With --verbose, the summary shows both for each kind of fault. In the Hermes protocol, the outage after a crash lasts until the node is suspected and its lease has expired. With --max-outage, a run is invalid if no client of any node was served for that long, excluding the time in which hermes withholds a majority, plus one failover.
+A period during which the clients of a running node are not served. The recovery time is measured from the end of a fault until all nodes serve again. With --verbose, the summary shows both for each kind of fault. In the Hermes protocol, the outage after a crash lasts until the node is suspected and its lease has expired. With --max-outage, a run is invalid if no client of any node was served for that long, excluding the time in which hermes withholds a majority, plus one failover. Without the flag, an outage of more than about 30 s makes the run unknown.
 outage       clients of n3 were not served for up to 3.49 s
 
 output, run directory
@@ -591,7 +591,7 @@ hermes fuzz --runtime sim --seeds 1..600 --shard 2/6 --json > shard-2.json
 hermes merge shard-1.json shard-2.json
 
 signature, signatures, known
-The name under which hermes hunt groups failures: the type of the anomaly, and sometimes a few words about its form. A signature contains no keys, nodes or times, so the runs of one bug usually share it. A hunt does not fail on the signatures that the file in --known lists.
+The name of a failure, which its summary prints and by which hermes hunt groups it: the type of the anomaly, and sometimes a few words about its form. A signature contains no keys, nodes or times, so the runs of one bug usually share it. No command fails on the signatures that the file in --known lists.
 lost-event: at the start of a watch
 
 skipped-check
@@ -607,7 +607,7 @@ The kind of assertion that must hold for at least one observation. It confirms t
 sometimes: { 'a request is rejected': ({ failed }) => failed.length > 0 }
 
 stale read, lost write, divergent reads
-Forms of a nonlinearizable history. A stale read misses a write that completed before the read began. The write is lost if a later update was applied to a state without it, or if it stays invisible until the end on more than one node. Divergent reads return two lists, neither of which is a prefix of the other.
+Forms of a nonlinearizable history. A stale read misses a write that completed before the read began. The write is lost if a later update was applied to a state without it, if it stays invisible until the end on every node that serves, or if it is never seen after a crash of all nodes. Divergent reads return two lists, neither of which is a prefix of the other.
 write 9 → ok     read → 4   ✘ stale read     read → 9
 
 stall
@@ -663,6 +663,10 @@ In the Hermes protocol, a version number and a node ID, compared in that order. 
 trap, traps
 A fault that waits for the next request of a given shape, under the ordinary load of a test file. It then resets the connection or kills the service. Traps reach the steps that belong to no single call, such as BEGIN or the work of a scheduler. Repeated resets also expose a connection pool that leaks.
 trap         a reset before "api → db BEGIN"
+
+unfinished
+The reason of an unknown verdict on a run that has no results, because it was killed or is still running. Its history can show an anomaly, but it lacks the final reads that a pass needs, so repeat the run.
+hermes replay histories/latest
 
 unknown
 The verdict when hermes found no anomaly but cannot call the run valid, and the only cause of exit code 2. For example, the check reached a limit, nothing was observed, a fault never took effect, or the cluster did not recover. The summary gives the reason, and docs/guides/unknown.md lists the remedies.

@@ -1,12 +1,22 @@
-/** Decides which failures `--known` accepts, for `hermes fuzz` and `hermes hunt` alike. */
+/** Decides which failures `--known` accepts, for all commands alike. */
+import type { VerdictDocument } from './analyze/verdict-document.ts';
 import { splitAnomalyName } from './elle/models.ts';
 import { toAnomaly } from './serial/check-serial.ts';
 import { NOT_ATOMIC } from './serial/serial-events.ts';
 import { getSignature, matchesSignature } from './signature.ts';
-import type { Anomaly, Invalid, Verdict } from './verdict.ts';
+import type { Anomaly, Verdict } from './verdict.ts';
+
+/** A verdict, or the document of one. */
+type Failure = Pick<VerdictDocument, 'valid' | 'reason' | 'consistency' | 'comparison'> &
+  Partial<Pick<VerdictDocument, 'anomalies'>>;
+
+const EXIT_STATUS = /^crash: (?:exited (?:with code|on) \S+|closed its port)$/;
 
 /** Returns the anomalies by signature, without the differences from serial runs. */
-export function groupAnomalies({ anomalies, consistency }: Invalid): Map<string, Anomaly[]> {
+export function groupAnomalies({
+  anomalies,
+  consistency,
+}: Pick<VerdictDocument, 'anomalies' | 'consistency'>): Map<string, Anomaly[]> {
   // One bug in a transactional system causes cycles of many types, so only the most severe one names it.
   const types = Object.keys(consistency?.found ?? {}).map((type) => splitAnomalyName(type)[0]);
   const others = anomalies.filter(({ type }) => types.includes(splitAnomalyName(type)[0])).slice(1);
@@ -14,26 +24,42 @@ export function groupAnomalies({ anomalies, consistency }: Invalid): Map<string,
   return Map.groupBy(named, getSignature);
 }
 
+/** An exit status says nothing about the cause, so unlike the first line of a panic it does not cover every detail. */
 export function isKnown(signature: string, known: readonly string[]): boolean {
-  return known.some((each) => matchesSignature(each, signature));
+  return known.some((each) =>
+    EXIT_STATUS.test(each) ? each === signature : matchesSignature(each, signature),
+  );
 }
 
 /**
- * Returns the signatures of a failed run if all of them are known. An unknown verdict qualifies only if it reports
- * differences from serial runs, because any other means that the run may have tested nothing.
+ * Returns the signatures that `--known` must list to accept a verdict. An unknown one has some only if it reports differences
+ * from serial runs, because any other means that the run may have tested nothing.
  */
+export function listSignatures(verdict: Failure): string[] {
+  const { valid, reason, anomalies = [], comparison } = verdict;
+  if (valid !== false && reason !== NOT_ATOMIC) return [];
+  const differences = (comparison?.differences ?? []).map((each) => getSignature(toAnomaly(each)));
+  return [...new Set([...differences, ...groupAnomalies({ ...verdict, anomalies }).keys()])];
+}
+
+/** Returns the signatures of a failed run if all of them are known. */
 export function findKnownFailures(
-  verdict: Verdict,
+  verdict: Failure,
   known: readonly string[] = [],
 ): string[] | undefined {
-  if (verdict.valid === true || known.length === 0) return undefined;
-  if (verdict.valid === 'unknown' && verdict.reason !== NOT_ATOMIC) return undefined;
-  const differences = verdict.comparison?.differences ?? [];
-  const signatures = new Set(differences.map((each) => getSignature(toAnomaly(each))));
-  if (verdict.valid === false)
-    for (const signature of groupAnomalies(verdict).keys()) signatures.add(signature);
-  const all = [...signatures];
+  const all = listSignatures(verdict);
   return all.length > 0 && all.every((each) => isKnown(each, known)) ? all : undefined;
+}
+
+/** Returns the unknown verdict that the known failures of a run would otherwise hide, or else `verdict`. */
+export function revealUnknown(verdict: Verdict, known: readonly string[] | undefined): Verdict {
+  const signatures = findKnownFailures(verdict, known);
+  const { checker, operations, keys, remainder } = verdict;
+  if (signatures === undefined || remainder === undefined || !('reason' in remainder))
+    return verdict;
+  const why = `${remainder.why} The run also had a known failure: ${signatures.join('; ')}`;
+  const detail = { known: signatures };
+  return { checker, operations, keys, valid: 'unknown', reason: remainder.reason, why, detail };
 }
 
 /** Returns the verdict with which a run counts in its batch. */

@@ -43,6 +43,7 @@ export type UnknownReason =
   | 'not-recovered'
   | 'lost'
   | 'holder-gone'
+  | 'unfinished'
   | 'livelock'
   | 'skipped-check'
   | 'crashed-check';
@@ -106,7 +107,11 @@ export interface VerdictBase {
    * Set if a compare-and-set expected nil and succeeded, so the verdict relies on the key having been empty initially.
    */
   readonly beganEmpty?: true;
+  /** The verdict that a failed run would have without its anomalies, unless that is a clean pass. */
+  readonly remainder?: Remainder;
 }
+
+export type Remainder = Pick<Unknown, 'reason' | 'why'> | { readonly weakReason: string };
 
 export interface Valid extends VerdictBase {
   readonly valid: true;
@@ -119,6 +124,8 @@ export interface Valid extends VerdictBase {
    * `~index` marks the point at which a transaction takes its snapshot.
    */
   readonly commitOrder?: Int32Array;
+  /** The number of the operations that succeeded, if the caller has counted them. */
+  readonly succeeded?: number;
   /** For transactions, whether the requested models are proved. If false, the check only found no anomaly. */
   readonly proved?: boolean;
   /** The result of the self-check: how many violations were injected, and how many were detected. */

@@ -56,6 +56,8 @@ export interface Fault extends FaultFields {
    * fault of its sequence is then injected before this one is healed.
    */
   readonly handover?: Handover;
+  /** If set, the fault lasts until a node that it spares has acknowledged an update, but at most this long. `forNs` is only an estimate. */
+  readonly failoverLimitNs?: number;
   /** The episode to which the fault belongs. The episodes follow the handovers, and unless a fault has another trigger, it waits for a busy system. */
   readonly episode?: Episode;
   /** The repetition of a recipe to which the fault belongs, if the replicas are compared after each one as after an episode. */
@@ -84,6 +86,9 @@ export interface Fault extends FaultFields {
 
 /** The sequence of the handovers. The episodes begin when it has ended. */
 export const HANDOVER_SEQUENCE = 1;
+
+/** The sequence that tests the failover for `--max-outage`. All other faults wait until it has ended. */
+export const FAILOVER_SEQUENCE = -1;
 
 /** What the connected nodes must do after a handover, before it ends. */
 export interface Handover {
@@ -169,6 +174,13 @@ export function hasHandovers(faults: readonly Pick<Fault, 'handover'>[]): boolea
 /** Returns whether some faults depend on each other, so that their recorded times do not suffice to repeat them. */
 export function hasScripts(faults: readonly Pick<Fault, 'handover' | 'episode'>[]): boolean {
   return hasHandovers(faults) || faults.some(({ episode }) => episode?.isScripted);
+}
+
+/** Returns whether the fault is meant to find the system in an election or a recovery that the previous one has caused. */
+export function interruptsRecovery(fault: Fault): boolean {
+  const { accompanies, atStep, preemptsAfterNs, episode, recoveryNs } = fault;
+  const isImmediate = episode !== undefined && recoveryNs === undefined;
+  return accompanies || atStep?.inRecovery || isImmediate || preemptsAfterNs !== undefined;
 }
 
 /** Returns whether the fault crashes all nodes, and restarts them without the knobs of the run. */

@@ -1,4 +1,5 @@
 /** Formats runs as JUnit XML for CI systems. */
+import { listSignatures } from '../checkers/known-failures.ts';
 import { findTrace } from '../checkers/steps/step-events.ts';
 import { formatReplayedTrace } from '../checkers/steps/trace-text.ts';
 import type { Verdict } from '../checkers/verdict.ts';
@@ -114,7 +115,10 @@ function testCase({ classname, name, durationMs, outcome, weakReason }: TestCase
 
 function runOutcome(run: RunOutcome, history: History | undefined): TestOutcome | undefined {
   if (run.valid === true) return undefined;
-  const ending = [...formatFindings(run.comparison), `repeat: ${run.again}`].join('\n');
+  const signatures = listSignatures(run).map((signature) => `signature: ${signature}`);
+  const ending = [...formatFindings(run.comparison), ...signatures, `repeat: ${run.again}`].join(
+    '\n',
+  );
   if (run.valid === 'unknown') {
     const type = run.reason ?? 'unknown';
     return { element: 'error', type, message: run.why ?? '', text: ending };

@@ -226,6 +226,7 @@ export function describeHandovers({ handovers, fixedLeader }: Results): string |
 /** A plain run assumes that data on disk survives a power loss, which not every system promises. */
 export function describePowerLoss({
   valid,
+  known,
   faults,
   protocol,
   system,
@@ -233,7 +234,7 @@ export function describePowerLoss({
 }: Results): string | undefined {
   const loss = faults.find(({ kind, bitten }) => kind === 'power' && bitten);
   const isEarlier = (loss?.startMs ?? Infinity) < (onlineViolation?.atMs ?? Infinity);
-  if (valid === true || protocol !== '' || !isEarlier) return undefined;
+  if (valid === true || known !== undefined || protocol !== '' || !isEarlier) return undefined;
   return `one occurred at ${duration(loss?.startMs ?? 0)}. If ${system} does not promise to survive it, add unable: { power: 'not promised' } to the target.`;
 }
 

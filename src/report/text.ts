@@ -50,6 +50,11 @@ export function labelled([label, text]: Line): string[] {
   );
 }
 
+/** Formats a line whose text the user copies, and which therefore must not be wrapped. */
+export function formatUnwrapped([label, text]: Line): string {
+  return `${`  ${label}`.padEnd(INDENT)}${text}`;
+}
+
 const INDENT = 15;
 
 /** Formats rows as a table with two spaces between columns. `right` lists the right-aligned columns. */

@@ -58,6 +58,7 @@ describe('a failure', () => {
         anomaly      stale read
         faults near  partition one n1–n2 n1→n3 from 0.002 to 0.004 ms
 
+        signature    nonlinearizable: stale read
         repeat       hermes fuzz --seed 4
         help         hermes help linearizable"
     `);
@@ -95,6 +96,7 @@ describe('a failure', () => {
         second checker agrees).
         anomaly      stale read
 
+        signature    nonlinearizable: stale read
         help         hermes help linearizable"
     `);
     const counters = parseTestHistory(
@@ -130,6 +132,7 @@ describe('a failure', () => {
         All of it.
 
         and          1 more anomaly (--json lists them all)
+        signature    nonlinearizable
         help         hermes help linearizable"
     `);
   });
@@ -164,6 +167,9 @@ describe('a failure', () => {
 
         and          1 more anomaly (--json lists them all), including:
                      1 × G1a
+        signature    divergent
+                     crash
+                     G1a
         help         hermes help divergent · hermes help crash · hermes help G1a"
     `);
     expect(verdictLine(verdict)).toBe(
@@ -238,7 +244,7 @@ test('shows a crash before further anomalies, and counts the signatures that it 
     '  exited with code 1',
   ]);
   expect(text).toMatch(
-    /3 more anomalies .*including:\n +2 × nonlinearizable: lost write\n {2}help/,
+    /3 more anomalies .*including:\n +2 × nonlinearizable: lost write\n {2}signature/,
   );
 });
 

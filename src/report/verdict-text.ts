@@ -3,6 +3,7 @@ import { count, duration, plural } from '../base/format.ts';
 import { printable } from '../base/printable.ts';
 import { wordOf } from '../base/words.ts';
 import { wrap } from '../base/wrap.ts';
+import { listSignatures } from '../checkers/known-failures.ts';
 import { getSignature, interleaveSignatures } from '../checkers/signature.ts';
 import type {
   Anomaly,
@@ -17,7 +18,15 @@ import type { History } from '../history/event.ts';
 import { faultsNearAnomaly, listEvidence } from './faults-near.ts';
 import { describeValidProperties, propertyLines } from './property-text.ts';
 import { modelLines, transactionLines, describeValidTransactions } from './transaction-text.ts';
-import { COLUMNS, type Line, labelled, labelRows, painter, withText } from './text.ts';
+import {
+  COLUMNS,
+  formatUnwrapped,
+  type Line,
+  labelled,
+  labelRows,
+  painter,
+  withText,
+} from './text.ts';
 import { violationLines } from './violation-text.ts';
 import { type TimelineOperation, timeline } from './timeline.ts';
 import { stepsSection } from './steps-text.ts';
@@ -53,19 +62,30 @@ export function verdictText(input: VerdictTextInput): string {
     verdict.valid === true
       ? [verdictLine(verdict)]
       : verdict.valid === false
-        ? [...invalidLines(verdict, history), ...context.flatMap(labelled)]
+        ? addContext(invalidLines(verdict, history), context)
         : unknownLines(verdict);
   const internals = verbose ? listInternals(verdict) : [];
   const compared = comparisonLines(verdict.comparison, verdict.valid === true);
   const limits = verdict.valid === true ? validLines(verdict) : [];
+  const signatures = labelRows('signature', listSignatures(verdict));
   const all = [...limits, ...compared, ...internals, ...more, ...helpLine(verdict)];
   const select = verdict.valid === true ? input.selectPassLines : undefined;
   const rest = (select?.(all) ?? all).flatMap(labelled);
   const style = verdict.valid === 'unknown' ? 'yellow' : verdict.valid ? 'green' : 'red';
   // Colors are added last, so that color codes in the history are removed with the other control characters.
-  return printable([...lines, ...rest].join('\n')).replaceAll(VERDICT_LABEL, (label) =>
-    paint(style, label),
+  return printable([...lines, ...signatures.map(formatUnwrapped), ...rest].join('\n')).replaceAll(
+    VERDICT_LABEL,
+    (label) => paint(style, label),
   );
+}
+
+/** A caveat may mean that the failure is no bug, so it precedes the evidence. */
+function addContext(lines: readonly string[], context: readonly Line[]): string[] {
+  const { true: caveats = [], false: others = [] } = Object.groupBy(
+    context,
+    ([label]) => `${label === 'caveat'}`,
+  );
+  return [...lines.toSpliced(1, 0, ...caveats.flatMap(labelled)), ...others.flatMap(labelled)];
 }
 
 /** Formats a verdict on one line, for batches and `--verdict-only`. */
@@ -85,7 +105,7 @@ export function validLabel({ proved }: Pick<Valid, 'proved'>): string {
   return proved === false ? 'valid (no anomaly found, not proved)' : 'valid';
 }
 
-type ValidSummary = Pick<Valid, 'operations' | 'keys' | 'proved' | 'weak'> & {
+type ValidSummary = Pick<Valid, 'operations' | 'succeeded' | 'keys' | 'proved' | 'weak'> & {
   readonly [K in 'consistency' | 'properties' | 'onlyProperties']?: VerdictBase[K] | undefined;
 };
 
@@ -95,11 +115,13 @@ export function describeValid(summary: ValidSummary): string {
 }
 
 function describeGuarantee(summary: ValidSummary): string {
-  const { operations, keys, consistency, properties = [], onlyProperties } = summary;
+  const { keys, consistency, properties = [], onlyProperties } = summary;
+  // A checker may count only a part of the history, such as the commands of a suite.
+  const operations = Math.min(summary.operations, summary.succeeded ?? Infinity);
   if (consistency !== undefined)
     return describeValidTransactions(consistency, operations, keys, summary.proved);
   if (onlyProperties === true) return describeValidProperties(properties, operations, keys);
-  return operations === 0
+  return summary.operations === 0
     ? `the replicas agree on ${plural(keys, 'key')}`
     : `${plural(operations, 'operation')} on ${plural(keys, 'key')} are linearizable`;
 }

@@ -1,24 +1,23 @@
 /** Checks a recorded run, stops its system and writes its results. */
 import { raceAbort } from '../base/aborted.ts';
 import { joinVerdicts } from '../checkers/check.ts';
-import { findKnownFailures } from '../checkers/known-failures.ts';
+import { findKnownFailures, revealUnknown } from '../checkers/known-failures.ts';
 import type { Verdict } from '../checkers/verdict.ts';
 import { writeAtomically } from '../history/write-atomically.ts';
+import { describeOutage } from './obligations/owed-service.ts';
 import type { BestEffort } from './run/best-effort.ts';
 import { checkRecording } from './run/check-recording.ts';
 import type { RunContext } from './run/run-facts.ts';
-import type { RunRecord } from './run/run-record.ts';
 import type { Recording } from './run/record-run.ts';
 import { findLongOutage } from './run/long-outage.ts';
-import { findPanicExcuses } from './run/damaged-nodes.ts';
+import { collectPanics } from './run/review-logs.ts';
 import { decideRunVerdict, mustServe } from './run/run-verdict.ts';
 import { nameOwnStall } from './run/own-stall.ts';
-import type { Panic } from './run/panics.ts';
 import { suggestLeaderOnly } from './run/leader-only-hint.ts';
 import { readLogExcerpt } from './run/log-excerpt.ts';
 import { explainVerdict } from './run/start-hints.ts';
 import { redactLogs } from '../history/log-files.ts';
-import { findPanics, logTails, selectPanicPatterns } from './run/run-logs.ts';
+import { logTails } from './run/run-logs.ts';
 import { distortsWaits } from '../nemesis/kinds/clock.ts';
 import { checkNodeLogs } from '../checkers/analyze/node-logs.ts';
 import { formatRepeatCommand } from './plan/plan-request.ts';
@@ -101,6 +100,10 @@ export async function concludeRun(
   const shortfalls = isRequested
     ? listShortfalls(run.setup.request, runRecord, history.events)
     : [];
+  const outage = runRecord.longOutage && describeOutage(runRecord.longOutage);
+  // Another finding may decide the verdict, and the summary must name the outage even then.
+  if (outage && !(verdict.valid === 'unknown' && verdict.why.includes(outage)))
+    shortfalls.push(outage);
   const results = makeResults({
     plan: narrowPlan(plan, failover),
     verdict,
@@ -162,7 +165,10 @@ function decideVerdict(
     mustServe: mustServe(plan),
     ...fromLogs,
     services: plan.services,
-    outage: findLongOutage(plan, history.events, runRecord.faults),
+    outage: findLongOutage(plan, history.events, [
+      ...runRecord.faults,
+      ...(runRecord.manualFaults ?? []),
+    ]),
     outlastMs: plan.outlastMs,
     // With one operation per key, the user relies on the faults alone.
     needsContention:
@@ -183,20 +189,11 @@ function decideVerdict(
     (inner, each) => each.amendVerdict?.(inner, history) ?? inner,
     runVerdict,
   );
-  const hinted = explainVerdict(suggestLeaderOnly(amended, plan, runRecord), plan, context);
-  return nameOwnStall(nameDiskSteps(hinted, runRecord, history), loopDelay.maxMs);
-}
-
-async function collectPanics(
-  { plan, setup, directory }: StartedRun,
-  run: RunRecord,
-): Promise<Panic[]> {
-  const patterns = selectPanicPatterns(plan, setup.context);
-  const declared = setup.context.subject.target.mayExit?.filter((each) => each instanceof RegExp);
-  const crashed = run.crashes.map(({ node }) => node);
-  return findPanics(directory.nodes, patterns, crashed, declared, (node) =>
-    findPanicExcuses(run, node),
-  );
+  const revealed = revealUnknown(amended, options.knownSignatures);
+  const hinted = explainVerdict(suggestLeaderOnly(revealed, plan, runRecord), plan, context);
+  const verdict = nameOwnStall(nameDiskSteps(hinted, runRecord, history), loopDelay.maxMs);
+  if (verdict.valid !== true) return verdict;
+  return { ...verdict, succeeded: history.events.filter(({ type }) => type === 'ok').length };
 }
 
 /**

@@ -1,9 +1,11 @@
 /** Implements `hermes check`: locates the given histories and checks each one in a worker thread. */
 import { availableParallelism } from 'node:os';
 import { basename, relative } from 'node:path';
+import { given } from '../../base/given.ts';
 import { mapConcurrently } from '../../base/map-concurrently.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
+import { findKnownFailures, revealUnknown } from '../known-failures.ts';
 import { getDefaultStepLimit } from '../linearizability/frontier/limits.ts';
 import type { Unknown } from '../verdict.ts';
 import { findJepsenRun } from '../../history/jepsen-run.ts';
@@ -22,6 +24,7 @@ import { addRunFindings } from './run-findings.ts';
 export interface CheckOptions extends Omit<CheckJob, 'path'> {
   readonly store: string;
   readonly limits: CheckLimits;
+  readonly knownSignatures?: readonly string[];
   /**
    * The flags as the user typed them, each with its value. They are included in the printed command that repeats the
    * check.
@@ -63,7 +66,7 @@ export async function checkArgument(
 export async function checkLocated(
   location: Located,
   argument: string | undefined,
-  { store: _, limits, typed = [], ...jobOptions }: CheckOptions,
+  { store: _, limits, typed = [], knownSignatures, ...jobOptions }: CheckOptions,
   checker?: FileChecker,
 ): Promise<FileReport> {
   const path = location.history;
@@ -72,9 +75,12 @@ export async function checkLocated(
   const { verdict } = ofHistory;
   rejectInapplicableFlags(job, ofHistory, displayPath(path));
   const isHistoryNamed = argument !== undefined && basename(argument) === basename(path);
-  const result = await (ofHistory.shown.header.dependsOnSecrets === true
+  const ofRun = await (ofHistory.shown.header.dependsOnSecrets === true
     ? restoreMaskedVerdict(ofHistory, location.run)
     : addRunFindings(ofHistory, location.run, isHistoryNamed));
+  const revealed = revealUnknown(ofRun.verdict, knownSignatures);
+  const counts = revealed.valid === true && given({ succeeded: ofRun.outcomes?.succeeded });
+  const result = { ...ofRun, verdict: { ...revealed, ...counts } };
   const file = location.pipe ?? path;
   const words = (location.parts ?? [file === '/dev/stdin' ? '-' : file]).map(shellQuote);
   const command = `hermes check ${words.join(' ')}`;
@@ -83,7 +89,10 @@ export async function checkLocated(
   const [raisedFlag] = limitFlag?.split(' ') ?? [];
   const otherFlags = typed.filter((flag) => !flag.startsWith(`${raisedFlag} `));
   const tryLine = limitFlag && [command, ...otherFlags, limitFlag].join(' ');
-  const document = buildDocument(file, result, describeChoices(job, result), listFiles(location));
+  const document = {
+    ...buildDocument(file, result, describeChoices(job, result), listFiles(location)),
+    ...given({ known: findKnownFailures(result.verdict, knownSignatures) }),
+  };
   return { located: location, job, checked: result, again, tryLine, document };
 }
 

@@ -12,11 +12,11 @@ import type { CheckJob, CheckResult } from './check-types.ts';
 import { describeSources } from './logged-options.ts';
 
 export interface CheckDocument extends VerdictDocument {
+  /** The signatures of a failed history, if `--known` lists all of them. */
+  readonly known?: readonly string[];
   readonly file: string;
   /** The number of threads that took part in the check. */
   readonly workers: number;
-  /** The number of operations that succeeded. It is absent if the check did not finish. */
-  readonly succeeded?: number;
   /** How a file from another tool was understood. */
   readonly reading?: string;
   readonly notes: readonly string[];

@@ -1,4 +1,5 @@
 /** Combines the verdict on a run's history with what the run found outside it, such as a panic or a failed recovery. */
+import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { given } from '../../base/given.ts';
 import type { RunDirectory } from '../../history/store.ts';
@@ -11,7 +12,10 @@ import type { CheckResult } from './check-types.ts';
 import type { VerdictDocument } from './verdict-document.ts';
 
 type StoredVerdict = Partial<
-  Pick<VerdictDocument, 'anomalies' | 'evidence' | 'properties' | 'reason' | 'why' | 'weakReason'>
+  Pick<
+    VerdictDocument,
+    'anomalies' | 'evidence' | 'properties' | 'reason' | 'why' | 'weakReason' | 'remainder'
+  >
 >;
 
 /** No check of the history can find these anomalies again. */
@@ -50,10 +54,14 @@ export async function addRunFindings(
 ): Promise<CheckResult> {
   if (run === undefined) return result;
   const stored = await readStoredVerdict(run.results);
+  if (stored === undefined) return existsSync(run.plan) ? markUnfinished(result) : result;
   // The user may have fixed a custom check since it crashed.
   if (stored.reason === 'crashed-check' && hasCustomChecks(result.shown.header)) return result;
   const verdict = combine(result.verdict, stored);
-  if (verdict === result.verdict) return result;
+  // The findings of the run apply even if `--known` accepts the anomalies of its history.
+  const remainder = given({ remainder: isHistoryNamed ? undefined : findRemainder(stored) });
+  if (verdict === result.verdict)
+    return verdict.valid === true ? result : { ...result, verdict: { ...verdict, ...remainder } };
   const outcome = verdict.valid === 'unknown' ? 'unknown' : verdict.valid ? 'weak' : 'invalid';
   const note = isHistoryNamed
     ? `the run was ${outcome} for a reason outside its history; check its directory to see the reason`
@@ -61,7 +69,31 @@ export async function addRunFindings(
   const notes = [...result.notes, note];
   if (isHistoryNamed) return { ...result, notes };
   const events = [...result.shown.events, ...(stored.evidence ?? [])];
-  return { ...result, verdict, notes, shown: { ...result.shown, events: sortUnique(events) } };
+  const shown = { ...result.shown, events: sortUnique(events) };
+  return { ...result, verdict: { ...verdict, ...remainder }, notes, shown };
+}
+
+/** A new check may find anomalies in a run that had none. */
+function findRemainder({
+  remainder,
+  reason,
+  why = '',
+  weakReason,
+}: StoredVerdict): Verdict['remainder'] {
+  if (reason !== undefined && !CHECK_REASONS.has(reason)) return { reason, why };
+  return remainder ?? (weakReason === undefined ? undefined : { weakReason });
+}
+
+/** The history of a run that was killed may show an anomaly, but it lacks the final checks that a pass needs. */
+function markUnfinished(result: CheckResult): CheckResult {
+  const { verdict } = result;
+  const { checker, operations, keys } = verdict;
+  const why =
+    'The run has no results, because it was killed or is still running, so its final checks are missing.';
+  const doubt = { reason: 'unfinished', why } as const;
+  if (verdict.valid !== true) return { ...result, verdict: { ...verdict, remainder: doubt } };
+  const unknown = { ...doubt, why: `${why} Its history has no anomaly so far.` };
+  return { ...result, verdict: { checker, operations, keys, valid: 'unknown', ...unknown } };
 }
 
 function sortUnique(events: readonly HistoryEvent[]): HistoryEvent[] {
@@ -109,10 +141,10 @@ function addWeakness(verdict: Verdict, { weakReason }: StoredVerdict): Verdict {
 }
 
 /** A run that was killed has no results. */
-async function readStoredVerdict(file: string): Promise<StoredVerdict> {
+async function readStoredVerdict(file: string): Promise<StoredVerdict | undefined> {
   try {
     return { ...(JSON.parse(await readFile(file, 'utf8')) as StoredVerdict) };
   } catch {
-    return {};
+    return undefined;
   }
 }

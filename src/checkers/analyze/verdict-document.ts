@@ -12,6 +12,8 @@ export interface VerdictDocument {
   readonly reason?: Unknown['reason'];
   readonly why?: string;
   readonly ops: number;
+  /** The number of the operations that succeeded. A run counts them only for a pass, and a check only if it has finished. */
+  readonly succeeded?: number;
   readonly keys: number;
   readonly checker: string;
   readonly checkMs: number | null;
@@ -31,25 +33,32 @@ export interface VerdictDocument {
   readonly onlyProperties?: true;
   /** For a test file, the comparison with serial runs. */
   readonly comparison?: Verdict['comparison'];
+  /** The verdict that a failed run would have without its anomalies, unless that is a clean pass. */
+  readonly remainder?: Verdict['remainder'];
 }
 
 /** Returns the fields that derive from the verdict. The caller adds the evidence, which needs the history. */
 export function verdictPart(verdict: Verdict): Omit<VerdictDocument, 'evidence'> {
   const { valid, checker, operations, keys, checkMs } = verdict;
-  const { consistency, properties, onlyProperties, comparison } = verdict;
+  const { consistency, properties, onlyProperties, comparison, remainder } = verdict;
   return {
     valid,
     anomalies: verdict.valid === false ? verdict.anomalies : [],
     ...(verdict.valid === 'unknown' && { reason: verdict.reason, why: verdict.why }),
     ...(verdict.valid === true &&
-      given({ power: verdict.power, weak: verdict.weak, proved: verdict.proved })),
+      given({
+        power: verdict.power,
+        weak: verdict.weak,
+        proved: verdict.proved,
+        succeeded: verdict.succeeded,
+      })),
     ...(verdict.valid === true &&
       verdict.weak === true && { weakReason: explainWeakness(verdict) }),
     ops: operations,
     keys,
     checker,
     checkMs: checkMs ?? null,
-    ...given({ consistency, properties, onlyProperties, comparison }),
+    ...given({ consistency, properties, onlyProperties, comparison, remainder }),
   };
 }
 

@@ -1,9 +1,7 @@
 /** Formats the progress and the results of a batch of seeds. */
 import { count, duration, plural } from '../../base/format.ts';
-import { printable } from '../../base/printable.ts';
 import { formatTimeLeft, msLeft } from '../../base/time-left.ts';
 import { acceptKnown } from '../../checkers/known-failures.ts';
-import { labelled, labelRows } from '../../report/text.ts';
 import { verdictSign } from '../../report/verdict-sign.ts';
 import type { RunOutcome } from '../../runner/run/results.ts';
 import type { SimulatedBatch } from '../../kv/simulate/simulated-batch.ts';
@@ -90,15 +88,6 @@ export function formatBatchVerdict(
     ...(results.length > 1 ? [verdict] : []),
     ...(hasGaps ? [`  weak         in ${runs} ${gaps}`] : []),
   ];
-}
-
-/** Counts the runs with each signature that `--known` has accepted. */
-export function formatKnown(results: readonly RunOutcome[]): string[] {
-  const signatures = results.flatMap(({ known = [] }) => known);
-  const rows = [...Map.groupBy(signatures, (signature) => signature)].map(
-    ([signature, { length }]) => `${signature} (${plural(length, 'run')}, accepted by --known)`,
-  );
-  return labelRows('known', rows.map(printable)).flatMap(labelled);
 }
 
 /** Describes an invalid seed whose run was not recorded. */

@@ -5,13 +5,8 @@
 import { count, plural } from '../../base/format.ts';
 import { type TestSuite, toTestCase } from '../../report/junit.ts';
 import type { MergedBatch } from '../merge/merge-shards.ts';
-import {
-  describeGaps,
-  formatKnown,
-  summarizeBatch,
-  formatBatchVerdict,
-  unrecordedLines,
-} from './batch-text.ts';
+import { formatKnown } from '../../report/known-text.ts';
+import { describeGaps, summarizeBatch, formatBatchVerdict, unrecordedLines } from './batch-text.ts';
 
 /** The maximum number of shards or seeds that are listed. */
 const MAX_LISTED = 5;

@@ -2,11 +2,12 @@
 import { worst } from '../../checkers/verdict.ts';
 import { checkStoreWritable } from '../../history/store.ts';
 import { type TestSuite, toTestCase } from '../../report/junit.ts';
+import { formatKnown } from '../../report/known-text.ts';
 import { formatRun } from '../../report/run-text.ts';
 import { sideBySide } from '../../report/side-by-side.ts';
 import { aligned } from '../../report/text.ts';
 import { verdictLine } from '../../report/verdict-text.ts';
-import { describeGaps, formatBatchVerdict, formatKnown, summarizeBatch } from './batch-text.ts';
+import { describeGaps, formatBatchVerdict, summarizeBatch } from './batch-text.ts';
 import { type Batch, FuzzSession, type SessionOptions } from './fuzz-session.ts';
 import { listModes, prepareVariants, type Variant } from './variants.ts';
 

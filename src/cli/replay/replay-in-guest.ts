@@ -4,6 +4,7 @@ import { raceAbort } from '../../base/aborted.ts';
 import { duration } from '../../base/format.ts';
 import { printable } from '../../base/printable.ts';
 import { UserError } from '../../base/user-error.ts';
+import { findKnownFailures, revealUnknown } from '../../checkers/known-failures.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
 import { readExactRecord } from '../../extensions/exact/exact-record.ts';
 import type { Guest } from '../../extensions/exact/guest.ts';
@@ -12,6 +13,7 @@ import { type Divergence, replayExactly } from '../../extensions/exact/replay-ex
 import { readRun } from '../../runner/run/read-run.ts';
 import { restoreSetup } from '../../extensions/extensions.ts';
 import { readHistory } from '../../history/read.ts';
+import { formatKnown } from '../../report/known-text.ts';
 import { describeDivergence, formatRun } from '../../report/run-text.ts';
 import { listenToSignals } from '../fuzz/signals.ts';
 import type { Replayed, ReplayOptions } from './replay-options.ts';
@@ -55,15 +57,19 @@ export async function replayInGuest(options: ReplayOptions): Promise<Replayed | 
   const comparison = { of: directory.dir, before: results?.valid ?? null, same, divergence };
   const replay = { ...comparison, otherVersion: false, notes: [] };
   if (same && shellAt !== undefined) return { valid: true, document: { replay } };
+  let valid: Verdict['valid'] = 'unknown';
   if (same && results !== undefined) {
     const { history } = await readHistory(directory.history);
-    const verdict = { ...results, operations: results.ops } as Verdict;
+    const stored = { ...results, operations: results.ops } as Verdict;
+    const verdict = revealUnknown(stored, options.knownSignatures);
+    const known = findKnownFailures(verdict, options.knownSignatures);
+    valid = known === undefined ? verdict.valid : true;
     const current = { files: { ...results.files, dir: directory.dir }, exact: { verified: true } };
     print(formatRun({ plan, verdict, history, results: { ...results, ...current } }, options));
+    for (const line of formatKnown(known ? [{ ...verdict, known }] : [])) print(line);
   }
   print(same ? `✔ identical to ${directory.dir}` : formatDivergence(divergence));
-  const valid = same ? (results?.valid ?? 'unknown') : 'unknown';
-  return { valid, document: { ...(same && results), valid, replay } };
+  return { valid, document: { valid, ...(same && results), replay } };
 }
 
 function formatDivergence({ event, recorded, replayed }: Divergence): string {

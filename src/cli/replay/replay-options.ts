@@ -10,6 +10,7 @@ export interface ReplayOptions {
   readonly rules: 'ours' | 'published' | undefined;
   readonly tries: number | undefined;
   readonly against: string | undefined;
+  readonly knownSignatures: readonly string[];
   readonly yes: boolean;
   readonly target: string | undefined;
   readonly protocol: string;

@@ -1,4 +1,5 @@
 /** Implements `hermes replay` for the plan of a recorded run, and for a scenario file. */
+import { acceptKnown } from '../../checkers/known-failures.ts';
 import type { FuzzRunOptions } from '../../runner/fuzz-types.ts';
 import {
   formatReads,
@@ -9,6 +10,7 @@ import { formatReplay, type ReplayResult, replayRun } from '../../search/replay/
 import type { Scenario } from '../../kv/replay/scenario.ts';
 import { runFigure } from '../../report/charts/throughput-figure.ts';
 import { pageOfRun } from '../../report/html/run-page.ts';
+import { formatKnown } from '../../report/known-text.ts';
 import { formatRun } from '../../report/run-text.ts';
 import { plainView } from '../fuzz/plain-view.ts';
 import { listenToSignals, type Signals } from '../fuzz/signals.ts';
@@ -30,19 +32,25 @@ export async function replayPlan(
   print(formatRun(replayed.result, options));
   print('seen' in replayed ? formatReads(replayed.seen) : formatReplay(replayed));
   const { result, ...replay } = replayed;
+  for (const line of formatKnown([result.results])) print(line);
+  const { valid } = acceptKnown(result.results);
   if (replay.same === false && !replay.otherVersion)
     throw new Error('a simulated run was not reproduced exactly');
   // If the replay diverged from the recorded run, a valid verdict does not show that the recorded run would pass now.
-  const isInconclusive = replay.same === false && result.verdict.valid === true;
+  const isInconclusive = replay.same === false && valid === true;
   return {
-    valid: isInconclusive ? 'unknown' : result.verdict.valid,
+    valid: isInconclusive ? 'unknown' : valid,
     document: { ...result.results, replay },
   };
 }
 
-function toRunOptions({ store }: ReplayOptions, { interrupt, abort }: Signals): FuzzRunOptions {
+function toRunOptions(
+  { store, knownSignatures }: ReplayOptions,
+  { interrupt, abort }: Signals,
+): FuzzRunOptions {
   return {
     store,
+    knownSignatures,
     keep: 'never',
     allowMissingFaults: true,
     check: { timeLimitS: undefined, memoryMb: undefined },

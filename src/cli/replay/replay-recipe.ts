@@ -21,6 +21,7 @@ import {
   formatRepetition,
   toRepetitionDocument,
 } from '../../report/repetition-text.ts';
+import { formatKnown } from '../../report/known-text.ts';
 import { formatRunLine } from '../../report/run-text.ts';
 import { listenToSignals } from '../fuzz/signals.ts';
 import type { Replayed, ReplayOptions } from './replay-options.ts';
@@ -56,6 +57,7 @@ export async function replayRecipe(
       tries,
       seed,
       store,
+      knownSignatures: options.knownSignatures,
       draw: runFigure,
       page: pageOfRun,
       interrupt: signals.interrupt,
@@ -69,6 +71,7 @@ export async function replayRecipe(
     });
     repetitions.push(repetition);
     print(formatRepetition(repetition, report, options));
+    for (const line of formatKnown(repetition.runs.map(({ results }) => results))) print(line);
   }
   const documents = repetitions.map((each) => toRepetitionDocument(each, report));
   if (setups.length === 1) return { valid: worst(repetitions), document: documents[0] ?? {} };

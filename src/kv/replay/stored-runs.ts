@@ -157,6 +157,7 @@ function parseStartTime(dir: string): Date {
 }
 
 const IN_PROGRESS_MS = 60_000;
+const RECORDED = /^(?:nodes\b|plan\.json$|\w+\.jsonl$)/;
 
 /** Summarizes a run directory. A damaged directory is reported with whatever can still be read. */
 export async function summarizeStoredRun(dir: string): Promise<StoredRunSummary> {
@@ -220,7 +221,11 @@ async function measureDirectory(
   );
   return {
     bytes: stats.reduce((sum, file) => sum + (file?.isFile() === true ? file.size : 0), 0),
-    changedMs: Math.max(0, ...stats.map((file) => file?.mtimeMs ?? 0)),
+    // A report that is written later is no sign that the run continues.
+    changedMs: Math.max(
+      0,
+      ...stats.map((file, i) => (RECORDED.test(entries[i] as string) && file?.mtimeMs) || 0),
+    ),
     names: entries,
   };
 }

@@ -219,11 +219,11 @@ describe('--max-outage in a run with handovers', () => {
     expect(verdict.valid).toBe(true);
   });
 
-  test('fails a system that never replaces its leader', async () => {
-    const { verdict } = await run(1, { ...request, protocol: 'solo', maxOutageS: 1.5 });
+  test('fails a system that never replaces its leader, even if the limit outlasts the usual faults', async () => {
+    const { verdict } = await run(1, { ...request, protocol: 'solo', maxOutageS: 20 });
     expect(verdict).toMatchObject({
       valid: false,
-      anomalies: [{ type: 'outage', why: expect.stringContaining('hermes withheld a majority') }],
+      anomalies: [{ type: 'outage', why: expect.stringContaining('No time is excluded') }],
     });
   });
 });

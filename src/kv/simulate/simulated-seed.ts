@@ -2,7 +2,7 @@
 import { given } from '../../base/given.ts';
 import type { SimulationResult, SimulationMetrics } from './simulate-plan.ts';
 import type { Results, RunOutcome } from '../../runner/run/results.ts';
-import { findKnownFailures } from '../../checkers/known-failures.ts';
+import { findKnownFailures, revealUnknown } from '../../checkers/known-failures.ts';
 import { verdictPart } from '../../checkers/analyze/verdict-document.ts';
 import {
   formatRepeatCommand,
@@ -25,7 +25,8 @@ export function summarizeSeed(
   runOptions: RunSettings,
   knownSignatures?: readonly string[],
 ): SimulatedSeed {
-  const { plan, verdict, runRecord, traceHash, figures } = simulation;
+  const { plan, runRecord, traceHash, figures } = simulation;
+  const verdict = revealUnknown(simulation.verdict, knownSignatures);
   const { valid, anomalies, reason, why, weakReason } = verdictPart(verdict);
   const effectiveFaults: Record<string, number> = {};
   for (const { fault, bitten: tookEffect } of runRecord.faults)

@@ -35,7 +35,9 @@ describe('a plain run', () => {
       const defaultsId = plan.faults.find(restoresDefaults)?.id ?? Infinity;
       expect(scripts.flat().filter(({ id }) => id > defaultsId)).toEqual([]);
       expect(listKinds(plan.faults)).toEqual(expect.arrayContaining(['restart', 'disk', 'power']));
-      expect(plan.owedFaults?.map(({ kind }) => kind).join()).not.toMatch(/disk|power|restart/);
+      expect(plan.owedFaults?.map(({ kind }) => kind)).toEqual(
+        expect.arrayContaining(['restart', 'disk', 'power']),
+      );
     }
   });
 

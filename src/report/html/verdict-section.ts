@@ -28,6 +28,7 @@ import {
   listExitRows,
   listReactions,
 } from '../run-text.ts';
+import { listSignatures } from '../../checkers/known-failures.ts';
 import { narrowPlan } from '../../runner/plan/caveat.ts';
 import { describeFailureContext } from '../failure-context.ts';
 import { verdictSign } from '../verdict-sign.ts';
@@ -59,12 +60,14 @@ export function formatVerdictLine(verdict: VerdictDocument): string {
 export function verdictSection(input: ReportInput): Html {
   const { verdict, links } = input;
   const { sign, tone } = verdictSign(verdict.valid);
+  const caveats = listContext(input).filter(([label]) => label === 'caveat');
   return html`<header>
     ${links !== undefined && runLinks(links.there, links.here)}
     <p class="soft">${describeRun(input)}</p>
     <h1><span class="${tone}">${sign}</span> ${formatVerdictLine(verdict)}</h1>
     ${verdict.valid === 'unknown' && verdict.reason !== NOT_ATOMIC && verdict.why !== undefined && html`<p>${verdict.why}</p>`}
     <p>${explainVerdict(verdict)}</p>
+    ${renderContext(caveats)}
   </header>`;
 }
 
@@ -75,7 +78,7 @@ export function factsSection(input: ReportInput): Html {
   const lines = [...summaryLines(input), ...allNotes.map((note): Line => ['note', note])];
   return html`<section>
     <h2>Summary</h2>
-    ${renderContext(input)}
+    ${renderContext(listContext(input).filter(([label]) => label !== 'caveat'))}
     <dl>
       ${lines.map(
         ([label, text]) =>
@@ -96,10 +99,18 @@ export function factsSection(input: ReportInput): Html {
   </section>`;
 }
 
-function renderContext({ plan, verdict, results }: ReportInput): Html | undefined {
-  if (plan === undefined || verdict.valid !== false) return undefined;
+function listContext({ plan, verdict, results }: ReportInput): Line[] {
+  const signatures = labelRows('signature', listSignatures(verdict));
+  if (plan === undefined || verdict.valid !== false) return signatures;
   const narrowed = narrowPlan(plan, results);
-  const rows = describeFailureContext(narrowed, verdict.anomalies, results?.anomalies).map(
+  return [
+    ...describeFailureContext(narrowed, verdict.anomalies, results?.anomalies),
+    ...signatures,
+  ];
+}
+
+function renderContext(lines: readonly Line[]): Html | undefined {
+  const rows = lines.map(
     ([label, text]) =>
       html`<dt>${label}</dt>
         <dd>

@@ -48,6 +48,8 @@ export interface ClientPoolOptions<S = unknown> {
   readonly ops: number;
   /** If set, the load ends with the faults once it has this many operations. */
   readonly minOps?: number | undefined;
+  /** If set, the load continues at a steady rate if it has spent `ops` before the faults have ended. */
+  readonly isSustained?: boolean | undefined;
   readonly pacing: Pacing;
   /** How long a client waits for a response. Only the pacing `handovers` needs it. */
   readonly timeoutMs?: number;
@@ -93,6 +95,7 @@ export interface ClientPoolOptions<S = unknown> {
 const MS = 1e6;
 /** Each further key needs a final read on every node. */
 const MAX_RENEWED_KEYS = 10;
+const SUSTAINED_GAP_NS = 10 * MS;
 
 export class ClientPool<S = unknown> implements WorkerPool {
   readonly system: ClientPoolOptions['system'];
@@ -105,6 +108,8 @@ export class ClientPool<S = unknown> implements WorkerPool {
   #workloadStartNs = 0;
   #pauses = 0;
   #remaining: number;
+  #isSustained: boolean;
+  #probes = 0;
   #inFlight = 0;
   #stopped = false;
   #done = false;
@@ -123,6 +128,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
     this.count = options.clients;
     this.#renewals = options.random.split('renewals');
     this.#remaining = options.ops;
+    this.#isSustained = options.isSustained === true;
     if (options.leaderOnly === true) this.#search = new LeaderSearch(options.system);
     if (options.colliding === true) this.#stalled = new StalledCalls(options.slots);
     this.#budget = this.#createBudget();
@@ -183,6 +189,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
   onFaultsDone(): void {
     const { ops, minOps = ops } = this.#options;
     this.#remaining -= Math.max(0, ops - minOps);
+    this.#isSustained = false;
     this.#budget = undefined;
     this.pacer.onFaultsDone?.();
     this.#checkDone();
@@ -194,6 +201,22 @@ export class ClientPool<S = unknown> implements WorkerPool {
     if (phase === 'stop') this.#renewKeys(fault);
     this.race();
     this.pacer.onFault?.(fault, nodes, phase);
+  }
+
+  /** Invokes one operation on the next idle client, whatever the pacing. Returns false if the load has none to offer. */
+  probe(): boolean {
+    const { keys, operations } = this.#options;
+    if (this.#done || this.#isSpent || operations !== undefined) return false;
+    const first = this.#probes++ % this.count;
+    const isIdle = (worker: Worker): boolean => worker.idle;
+    const worker = this.workers.slice(first).find(isIdle) ?? this.workers.find(isIdle);
+    if (worker === undefined || this.suspended) return true;
+    const op = this.#generate(worker, keys.at(keys.pickSlot(worker.random)));
+    if (typeof op !== 'object') return this.#inFlight > 0;
+    // The operation must not replace one that the pacer grants later.
+    worker.due += 1;
+    worker.submit(op);
+    return true;
   }
 
   /** Starts a race now, if the run has races. */
@@ -239,7 +262,11 @@ export class ClientPool<S = unknown> implements WorkerPool {
   }
 
   next(worker: Worker): Op | 'wait' | 'done' {
-    if (this.#stopped || this.#remaining <= 0) return 'done';
+    if (this.#isSpent) return 'done';
+    if (this.#remaining <= 0) {
+      worker.due = 0;
+      return 'wait';
+    }
     if (!this.#hasBudget()) return 'wait';
     if (this.pacer.next !== undefined) return this.pacer.next(worker);
     if (this.#search?.admits(worker.node) === false) return this.#deferToLeader(worker);
@@ -260,7 +287,8 @@ export class ClientPool<S = unknown> implements WorkerPool {
   }
 
   invoked(worker: Worker, op: Op): HistoryEvent {
-    this.#remaining -= 1;
+    if (this.#remaining === 1 && this.#isSustained) this.#sustain();
+    if (this.#remaining > 0) this.#remaining -= 1;
     this.#inFlight += 1;
     this.#budget?.onInvocation(this.system.nowNs());
     this.#options.keys.recordInvocation(op.key);
@@ -284,6 +312,17 @@ export class ClientPool<S = unknown> implements WorkerPool {
 
   ended(): void {
     this.#checkDone();
+  }
+
+  get #isSpent(): boolean {
+    return this.#stopped || (this.#remaining <= 0 && !this.#isSustained);
+  }
+
+  #sustain(): void {
+    this.#timers.at(this.system.nowNs() + SUSTAINED_GAP_NS, () => {
+      this.probe();
+      if (this.#isSustained) this.#sustain();
+    });
   }
 
   /** A later update of its key would hide one that the fault has lost. The handovers have a load that does this itself. */
@@ -419,8 +458,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
   }
 
   #checkDone(): void {
-    const finished =
-      this.#stopped || this.#remaining <= 0 || this.workers.every((worker) => worker.ended);
+    const finished = this.#isSpent || this.workers.every((worker) => worker.ended);
     if (!finished || this.#inFlight > 0 || this.#done) return;
     this.#done = true;
     this.#options.onDone();

@@ -14,7 +14,7 @@ export type CheckName = 'linearizable' | (string & {});
 export interface WorkloadOptions {
   /** The number of keys in use at a time. */
   readonly keys: number;
-  /** The total number of operations in the run. */
+  /** The planned number of operations. Without `--ops`, the run may have more or fewer, because its load ends with the faults. */
   readonly ops: number;
   /** The relative weight of each operation, such as `{ read: 50, write: 30, cas: 20 }`. */
   readonly mix: Readonly<Record<string, number>>;

@@ -95,7 +95,7 @@ test('the default faults are planned and owed, however short the time limit is',
 });
 
 test('only an unmet premise overrides a violation', () => {
-  expect(qualifyVerdict(INVALID, [RECOVERY, ...STEPS])).toEqual(INVALID);
+  expect(qualifyVerdict(INVALID, [RECOVERY, ...STEPS])).toMatchObject(INVALID);
   for (const verdict of [VALID, INVALID])
     expect(qualifyVerdict(verdict, [{ ...RECOVERY, level: 'premise' }]).valid).toBe('unknown');
 });

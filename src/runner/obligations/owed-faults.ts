@@ -23,6 +23,7 @@ export interface FaultEffect {
   readonly nodes?: readonly NodeName[];
   readonly counters?: FaultReport['counters'];
   readonly error?: string | undefined;
+  readonly details?: readonly string[] | undefined;
 }
 
 /** A run that planned any of these has tested almost nothing unless one of them took effect, even if they were defaults. */
@@ -30,6 +31,9 @@ const ESSENTIAL_KINDS: readonly string[] = ['partition', 'kill', 'pause'];
 
 const TRY_AGAIN = 'try a longer --time-limit or another seed';
 const TRY_OR_ALLOW = 'try a longer --time-limit, another seed, or --allow-missing-faults';
+export const SHORTEN_SHUTDOWN = 'make the server exit within 10 s of SIGTERM';
+const USE_DATA_DIR =
+  "keep the data in the node's dataDir, or leave the fault out with --nemesis=-power";
 const START_SERVER = 'start the server itself as the command of a node';
 
 interface Need extends Pick<Obligation, 'level' | 'remedy'> {
@@ -45,6 +49,25 @@ export function oweKinds(
   origin: OwedFault['origin'] = 'drawn',
 ): OwedFault[] {
   return Array.from(new Set(faults.map(nameKind)), (kind) => ({ kind, origin }));
+}
+
+/** A schedule need not use its spare faults, but it owes the kind of each one that it has injected. */
+export function addStartedKinds(
+  owed: readonly OwedFault[] | undefined,
+  faults: readonly {
+    readonly fault: Shaped;
+    readonly startNs: number | undefined;
+    readonly counters: FaultReport['counters'];
+  }[],
+): readonly OwedFault[] | undefined {
+  const started = faults.filter(
+    ({ startNs, counters }) => startNs !== undefined && !counters['spared'],
+  );
+  const kinds = oweKinds(
+    started.map(({ fault }) => fault),
+    'default',
+  );
+  return owed?.concat(kinds.filter(({ kind }) => !owed.some((each) => each.kind === kind)));
 }
 
 /** Accepts the faults of a run's record as well as those of its results. */
@@ -80,7 +103,7 @@ export function findMissingFaults(
       reason: 'fault-not-applied',
       problem: isSupported
         ? describeMissing(missing, isRequested, error)
-        : `no ${name} could be injected`,
+        : `no ${name === 'power' ? 'power loss' : name} could be injected`,
       // A weak pass needs no permission.
       remedy: remedy === TRY_AGAIN && level === 'requested' ? TRY_OR_ALLOW : remedy,
       detail: { missing },
@@ -141,14 +164,23 @@ function matches({ kind, nodes }: OwedFault, effect: FaultEffect): boolean {
 function describeNeed(same: readonly OwedFault[], effects: readonly FaultEffect[]): Need {
   const unsupported = same.find((each) => each.unsupported)?.unsupported;
   const miss = effects.find(isMiss);
+  const forced = effects.find(({ counters }) => counters?.['forced']);
   const isRequested = same.some(({ origin }) => origin !== 'default');
   return {
     level: isRequested ? 'requested' : 'default',
     isRequested,
     isSupported: unsupported === undefined,
-    error: (miss ?? effects.find((each) => each.error))?.error,
-    remedy: unsupported ?? (miss === undefined ? TRY_AGAIN : START_SERVER),
+    error: (miss ?? effects.find((each) => each.error))?.error ?? forced?.details?.[0],
+    remedy: unsupported ?? suggestRemedy(effects),
   };
+}
+
+function suggestRemedy(effects: readonly FaultEffect[]): string {
+  if (effects.some(isMiss)) return START_SERVER;
+  if (effects.some(({ counters }) => counters?.['forced'])) return SHORTEN_SHUTDOWN;
+  const hasFoundNoData = ({ kind, counters = {} }: FaultEffect): boolean =>
+    kind === 'power' && counters['killed'] !== undefined && !counters['bytesWritten'];
+  return effects.some(hasFoundNoData) ? USE_DATA_DIR : TRY_AGAIN;
 }
 
 function describeMissing(names: readonly string[], isRequested: boolean, error?: string): string {

@@ -430,7 +430,7 @@ export const PLAN_OPTIONS = {
     flag: 'nemesis',
     type: WORDS,
     group: 'FAULT',
-    help: 'faults to inject, such as partition,kill:one, or none; also accepts classic, all, swarm, fitted, sweep, combined, steps, maintenance, or a file such as ./faults.ts',
+    help: 'faults to inject, such as partition,kill:one, or none; all,-disk leaves a kind or a shape out; also accepts classic, all, swarm, fitted, sweep, combined, steps, maintenance, or a file such as ./faults.ts',
     keyAlias: 'faults',
     path: 'or name',
     inCompose: true,

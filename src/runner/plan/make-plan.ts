@@ -13,13 +13,13 @@ import { planBugs, withBugDefaults } from './plan-bugs.ts';
 import { planCaveat, planExpectations, planPanicPatterns } from './plan-checks.ts';
 import { planClientCount, planClients, planPacing } from './plan-clients.ts';
 import { planFlags, planNodes, planOptions } from './plan-cluster.ts';
-import { isLeaderOnly, type PlanContext } from './plan-context.ts';
-import { planTimeUnit } from './plan-failover.ts';
+import { findModeTarget, isLeaderOnly, type PlanContext } from './plan-context.ts';
 import { planFaults, planOutlast } from './plan-faults.ts';
 import { applyKnobs, formatKnob, isTemporary, planKnobs } from './plan-knobs.ts';
 import { planMinOps, planOps, planTimeLimit } from './plan-limits.ts';
 import { planBackgroundMaintenance } from './plan-maintenance.ts';
 import { requirePositive } from './plan-numbers.ts';
+import { planOutageLimits } from './plan-outages.ts';
 import { planFinalPhases, planInitialCheck } from './plan-phases.ts';
 import { type PlanRequest, withoutSecrets } from './plan-request.ts';
 import { addFinalTour } from './plan-tour.ts';
@@ -68,6 +68,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
   const { mix, ...storeWide } = planStoreWide(requestedMix, request, context);
   const maintenance = planBackgroundMaintenance(request, context, faults);
   const expectations = planExpectations(request, context);
+  const final = planFinalPhases(request, context, scale);
   const plan: Plan = {
     format: 'hermes-plan/1',
     version: context.version,
@@ -91,6 +92,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     ...given({ hosts, flags: planFlags(request), services }),
     nodes,
     ...(isLeaderOnly(request, context) && { leaderOnly: true }),
+    ...(findModeTarget(request.mode, context).fixedLeader && { fixedLeader: true }),
     ...given({ regions }),
     options: {
       ...regionOptions(regions, nodes.length, subject.options ?? []),
@@ -101,9 +103,10 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     clients: planClients(request, context, { count, pacing }, faults, scale),
     ops: planOps(request, context, nemesis, pacing, rawRequest.timeLimitS),
     ...planMinOps(request, context, nemesis, pacing),
+    ...(request.ops === undefined && faults.length > 0 && { sustainsLoad: true }),
     timeLimitMs: planTimeLimit(request, context, nemesis),
     ...(nemesis.untilHealed && { untilHealed: true }),
-    ...planMaxOutage(request, context),
+    ...planOutageLimits(request, context, final),
     ...planOutlast(request, context),
     nemesis: nemesis.words,
     faults,
@@ -117,24 +120,13 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     ...storeWide,
     ...planPanicPatterns(request.panicPatterns),
     ...planInitialCheck(request, context, mix, scale),
-    final: planFinalPhases(request, context, scale),
+    final,
   };
   const amended = extensions.reduce(
     (inner, each) => each.amendPlan?.(inner, request, context) ?? inner,
     plan,
   );
   return Object.freeze(addFinalTour(addWriteOnceKeys(amended), nemesis.handovers, context));
-}
-
-function planMaxOutage(
-  request: PlanRequest,
-  context: PlanContext,
-): Pick<Plan, 'maxOutageMs' | 'failoverMs'> {
-  if (request.maxOutageS === undefined) return {};
-  return {
-    maxOutageMs: requirePositive('--max-outage', request.maxOutageS) * 1000,
-    failoverMs: planTimeUnit(request, context),
-  };
 }
 
 function planSimulation(

@@ -1,5 +1,12 @@
 /** Plans the faults of a run, from an extension or the flags, and whether the load waits for them. */
-import { type Fault, isStepSchedule, numberFaults, type Schedule } from '../../nemesis/fault.ts';
+import { EXCLUDED, isExcluded } from '../../nemesis/support.ts';
+import {
+  type Fault,
+  type FaultKind,
+  isStepSchedule,
+  numberFaults,
+  type Schedule,
+} from '../../nemesis/fault.ts';
 import { ASSUMED_FAILOVER_MS } from '../../nemesis/schedules/assumed-failover.ts';
 import { separateFaults } from '../../nemesis/schedules/upgrade-schedule.ts';
 import { applyExclusions } from '../../nemesis/exclusions.ts';
@@ -8,6 +15,7 @@ import type { Plan } from './plan.ts';
 import type { DrawnFaults, FaultPlanning, PlanContext } from './plan-context.ts';
 import { planFailover } from './plan-failover.ts';
 import { planNemesis } from './plan-nemesis.ts';
+import { planFailoverFaults } from './plan-outages.ts';
 import type { PlanRequest } from './plan-request.ts';
 import { isSimulated, isThirdParty, isUnmanaged } from '../../base/deployment-facts.ts';
 import type { OwedFault } from '../obligations/owed-faults.ts';
@@ -28,7 +36,10 @@ export function planFaults(request: PlanRequest, planning: FaultPlanning): Plann
   const { words, schedule, owed, handovers } =
     extensions.find((each) => each.planFaults)?.planFaults?.(request, planning) ??
     planNemesis(request, planning);
-  const drawn = applyExclusions(schedule.faults, context.services?.exclusions);
+  const exclusions = context.services?.exclusions;
+  // Handovers, scripts and the user's nemeses choose their own shapes.
+  const allowed = schedule.faults.filter((fault) => !isExcluded(context.capabilities, fault));
+  const drawn = applyExclusions(allowed, exclusions);
   const hasPods = context.services?.kubernetes !== undefined;
   const hasLimit = request.timeLimitS !== undefined || request.ops !== undefined;
   const isTimed = context.nemeses.size > 0 || drawn.some(({ sequence }) => sequence !== undefined);
@@ -43,10 +54,14 @@ export function planFaults(request: PlanRequest, planning: FaultPlanning): Plann
   // Kubernetes decides when a pod returns, so without a limit each fault waits for the previous one.
   const isSeparate = awaitsMembers || (untilHealed && hasPods && !isTimed);
   const spaced = isSeparate ? numberFaults(separateFaults(drawn)) : drawn;
-  const faults = awaitsMembers ? spaced.map(withSettling) : spaced;
-  const isExcluded = ({ kind, origin }: OwedFault): boolean =>
-    origin !== 'named' && hasKind(schedule.faults, kind) && !hasKind(drawn, kind);
-  const remaining = owed.filter((each) => !isExcluded(each));
+  const usual = awaitsMembers ? spaced.map(withSettling) : spaced;
+  const tests = applyExclusions(planFailoverFaults(request, planning, usual), exclusions);
+  const faults = tests.length === 0 ? usual : numberFaults([...tests, ...usual]);
+  const isWaived = ({ kind, origin }: OwedFault): boolean =>
+    schedule.skipped.some((each) => each.kind === kind && each.reason === EXCLUDED) ||
+    context.capabilities[kind as FaultKind] === EXCLUDED ||
+    (origin !== 'named' && hasKind(schedule.faults, kind) && !hasKind(drawn, kind));
+  const remaining = owed.filter((each) => !isWaived(each));
   const isDefault = classifyWords(request.nemesis, context).kinds === undefined;
   if (isDefault && schedule.skipped.some(({ kind }) => kind === 'partition'))
     remaining.push(...oweUnsupportedPartition(context));
@@ -61,7 +76,8 @@ export function oweUnsupportedPartition(context: PlanContext): OwedFault[] {
   const { capabilities, services, subject } = context;
   const isRuledOut =
     isUnmanaged(context) || services?.processes || subject.target.unable?.partition;
-  if (capabilities.partition === true || isRuledOut) return [];
+  if (capabilities.partition === true || capabilities.partition === EXCLUDED || isRuledOut)
+    return [];
   return [{ kind: 'partition', origin: 'default', unsupported: capabilities.partition }];
 }
 

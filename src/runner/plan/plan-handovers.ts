@@ -15,6 +15,7 @@ import {
   type HandoverOptions,
   listHandoverKinds,
 } from '../../nemesis/schedules/handover-schedule.ts';
+import { isExcluded } from '../../nemesis/support.ts';
 import type { FaultSet } from './fault-set.ts';
 import type { NemesisWords } from './nemesis-words.ts';
 import {
@@ -114,6 +115,8 @@ function findObstacle(
   const timedRun = nameTimedRun(context);
   if (timedRun !== undefined) return `not in ${timedRun}`;
   if (context.capabilities.partition !== true) return 'they need partitions';
+  if (isExcluded(context.capabilities, { kind: 'partition', shape: 'majority' }))
+    return 'they need partition:majority';
   const word = preset ?? others.find((each) => context.nemeses.has(each));
   if (word !== undefined) return `not with --nemesis ${word}`;
   if (kinds.includes('swarm') && !kinds.includes('all')) return 'not with --nemesis swarm';

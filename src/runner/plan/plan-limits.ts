@@ -35,6 +35,7 @@ export function planOps(
   const endsWithFaults = context.upgrade !== undefined || untilHealed;
   const fillsTimeLimit = context.extensions.some((each) => each.fillsTimeLimit);
   if (endsWithFaults || (fillsTimeLimit && timeLimitS !== undefined)) return UNLIMITED_OPS;
+  if (pacing === 'max' && faults.length > 0) return UNLIMITED_OPS;
   if (typeof pacing === 'object') {
     // A user's workload runs all its operations, so it gets a margin instead of enough for the whole limit.
     const episodesNs = scheduleEndNs(faults) - (findEpisodesNs(faults) ?? scheduleEndNs(faults));
@@ -59,14 +60,17 @@ export function planOps(
   return timeLimitS === undefined ? Math.ceil(DEFAULT_OPS / slowdown) : UNLIMITED_OPS;
 }
 
-/** Without `--ops`, a run that ends by coverage plans more operations than it must have. A user's workload receives the exact number. */
+/** Without `--ops`, a run at the highest rate or one that ends by coverage plans more operations than it must have. A user's workload runs all of the latter. */
 export function planMinOps(
-  { ops }: PlanRequest,
+  { ops, timeLimitS }: PlanRequest,
   { module }: PlanContext,
-  { coverage }: PlannedFaults,
+  { faults, coverage, untilHealed }: PlannedFaults,
   pacing: Pacing,
 ): Pick<Plan, 'minOps'> {
-  if (ops !== undefined || module !== undefined || coverage === undefined) return {};
+  if (ops !== undefined || untilHealed) return {};
+  if (pacing === 'max' && faults.length > 0 && timeLimitS === undefined)
+    return { minOps: DEFAULT_OPS };
+  if (module !== undefined || coverage === undefined) return {};
   return { minOps: typeof pacing === 'object' ? 0 : DEFAULT_OPS };
 }
 
@@ -84,9 +88,10 @@ export function planTimeLimit(
   const remainderMs = endMs > 0 ? DEFAULT_LIMIT_MS : 5 * DEFAULT_LIMIT_MS;
   // The schedule is as long as the requested operations need, but the outages of handovers hold most of them back.
   const heldBackMs = ops !== undefined && hasHandovers(faults) && !coverage ? endMs : 0;
-  const episodeWaitsNs = faults.reduce(
-    (sum, { episode, recoveryNs = 0, settleNs = 0 }) => sum + (episode ? recoveryNs + settleNs : 0),
+  const waitsNs = faults.reduce(
+    (sum, { episode, recoveryNs = 0, settleNs = 0, failoverLimitNs = 0 }) =>
+      sum + failoverLimitNs + (episode ? recoveryNs + settleNs : 0),
     0,
   );
-  return recoveryMs + endMs + heldBackMs + Math.ceil(episodeWaitsNs / 1e6) + remainderMs;
+  return recoveryMs + endMs + heldBackMs + Math.ceil(waitsNs / 1e6) + remainderMs;
 }

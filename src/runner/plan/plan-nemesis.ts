@@ -1,4 +1,5 @@
 /** Plans the phases of a run from its set of faults. */
+import { isSimulated, seesDiskWrites } from '../../base/deployment-facts.ts';
 import { given } from '../../base/given.ts';
 import type { NodeName, OpName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -7,12 +8,14 @@ import { type Fault, findEpisodesNs, hasStepTriggers } from '../../nemesis/fault
 import { placeholderNodes } from '../../nemesis/groups.ts';
 import { type FaultChoice, parseNemesis } from '../../nemesis/nemesis.ts';
 import { drawsAllKinds, RANDOM_UPGRADE } from '../../nemesis/presets.ts';
+import { isExcluded } from '../../nemesis/support.ts';
 import { DEFAULT_SCHEDULE_NS } from '../../nemesis/schedules/phases.ts';
 import { drawSchedule } from '../../nemesis/schedules/pipeline.ts';
 import type { UpgradeOptions } from '../../nemesis/schedules/upgrade-schedule.ts';
 import { type OwedFault, oweKinds } from '../obligations/owed-faults.ts';
 import { type FaultSet, selectFaults, selectToleratedFaults } from './fault-set.ts';
 import { classifyWords, type NemesisWords } from './nemesis-words.ts';
+import { listAddedFaults } from './plan-added-faults.ts';
 import {
   type DrawnFaults,
   type FaultPlanning,
@@ -87,7 +90,12 @@ export function planNemesis(request: PlanRequest, planning: FaultPlanning): Draw
     }),
   };
   const isUsual = preset === undefined || preset === 'classic';
-  const wanted = faults.usable.filter(({ swarm }) => isUsual && !swarm);
+  const wanted = [
+    ...faults.usable
+      .filter(({ swarm }) => isUsual && !swarm)
+      .map(({ kind }): OwedFault => ({ kind, origin: 'default' })),
+    ...owePowerLoss(words, request, nodes, planning),
+  ];
   const hasOnlyOthers = others.length > 0 && faults.words[0] === 'none';
   return {
     words: [...(preset ? [preset] : []), ...(hasOnlyOthers ? [] : faults.words), ...others],
@@ -114,6 +122,33 @@ function selectFaultSet(
   return { ...selected, words: kinds ?? [], hasDefaults: false };
 }
 
+/** Only a power loss reveals a missing fsync, so a run owes it even if the machine or the time limit leaves it out. */
+function owePowerLoss(
+  words: NemesisWords,
+  request: PlanRequest,
+  nodes: readonly NodeName[],
+  planning: FaultPlanning,
+): OwedFault[] {
+  const { capabilities, subject } = planning.context;
+  const support = capabilities.power;
+  const isRuledOut =
+    isSimulated(planning.context) ||
+    !seesDiskWrites(planning.context) ||
+    subject.target.unable?.power;
+  if (isRuledOut || words.preset === 'steps') return [];
+  const context = { ...planning.context, capabilities: { ...capabilities, power: true as const } };
+  const faults = selectFaultSet(words, request, nodes, { ...planning, context });
+  // A preset need not draw each of its kinds.
+  const choices = [
+    ...(support === true ? [] : faults.usable),
+    ...listAddedFaults(request, context, faults, nodes),
+  ];
+  const isWanted = ({ kind, shapes }: FaultChoice): boolean =>
+    kind === 'power' && shapes.some((shape) => !isExcluded(capabilities, { kind, shape }));
+  if (!choices.some(isWanted)) return [];
+  return [{ kind: 'power', origin: 'default', ...(support !== true && { unsupported: support }) }];
+}
+
 function planStepPhase(
   { preset }: NemesisWords,
   { usable }: FaultSet,
@@ -130,7 +165,7 @@ function planStepPhase(
 function listOwed(
   words: readonly string[] | undefined,
   usable: readonly FaultChoice[],
-  wanted: readonly FaultChoice[],
+  wanted: readonly OwedFault[],
   faults: readonly Fault[],
 ): OwedFault[] {
   const named = parseNemesis(words ?? []).filter(({ asked }) => asked);
@@ -138,15 +173,14 @@ function listOwed(
   const certain = faults.filter(
     ({ accompanies, episode, deadlineNs }) => (!accompanies && !episode) || !deadlineNs,
   );
-  // The disk faults that a plain run adds have no effect on a system that keeps its files elsewhere, and are then listed as not tested.
-  const owed = certain.filter(
-    ({ kind, episode }) =>
-      !episode || kind === 'member' || usable.some((each) => each.kind === kind),
-  );
+  const isDrawn = ({ kind, episode }: Fault): boolean =>
+    words !== undefined &&
+    (!episode || kind === 'member' || usable.some((each) => each.kind === kind));
   const all = [
     ...named.map(({ kind }): OwedFault => ({ kind, origin: 'named' })),
-    ...oweKinds(owed, words === undefined ? 'default' : 'drawn'),
-    ...wanted.map(({ kind }): OwedFault => ({ kind, origin: 'default' })),
+    ...oweKinds(certain.filter(isDrawn)),
+    ...oweKinds(certain, 'default'),
+    ...wanted,
   ];
   return all.filter((each) => each === all.find(({ kind }) => kind === each.kind));
 }

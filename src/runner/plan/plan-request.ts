@@ -11,6 +11,7 @@ import {
   rememberPublicParts,
 } from '../../base/secrets.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
+import { splitNemesis } from '../../nemesis/nemesis.ts';
 import { formatOptions } from '../options/format-options.ts';
 import { describeObjects, listObjectFlags } from '../options/given-objects.ts';
 import type { OptionValues } from '../options/option.ts';
@@ -19,12 +20,25 @@ import { PLAN_OPTIONS, RUN_OPTIONS } from '../options/option-table.ts';
 export interface PlanRequest extends OptionValues<typeof PLAN_OPTIONS> {
   /** The objects that `fuzz()` was given. A request that has them cannot be serialized. */
   readonly objects?: GivenObjects | undefined;
+  /** The words of `--nemesis` that had a minus sign, once `separateExclusions` has removed them from it. */
+  readonly excludedFaults?: readonly string[] | undefined;
   /** The path of a test file. Its own options must already be part of the request. */
   readonly test?: string | undefined;
   /** Whether the load begins at once, as in the rounds of a hunt that follow its first. */
   readonly skipsOpening?: boolean | undefined;
   /** The share of its cases that a run tries, if it enumerates them. */
   readonly caseShard?: { readonly part: number; readonly of: number } | undefined;
+}
+
+/** A request that only leaves faults out has the default ones otherwise. */
+export function separateExclusions<R extends PlanRequest>(request: R): R {
+  const words = request.nemesis?.flatMap(splitNemesis).map((word) => word.trim()) ?? [];
+  const { true: excluded, false: nemesis } = Object.groupBy(
+    words,
+    (word) => `${word.startsWith('-')}`,
+  );
+  if (excluded === undefined) return request;
+  return { ...request, nemesis, excludedFaults: excluded.map((word) => word.slice(1)) };
 }
 
 export function isOnKubernetes({ kubernetes, context, namespace, selector }: PlanRequest): boolean {
@@ -103,10 +117,19 @@ export function formatFlags(
     request.test === undefined ? settings.stopOnViolation || undefined : settings.stopOnViolation;
   const limits = { checkTimeLimitS: check?.timeLimitS, checkMemoryMb: check?.memoryMb };
   const runOptions = { ...limits, allowMissingFaults, logPatterns, stopOnViolation };
+  const flags = withoutSecrets(omit(request, implied));
+  const words = [
+    ...(flags.nemesis ?? []),
+    ...(request.excludedFaults ?? []).map((word) => `-${word}`),
+  ];
   return [
     ...(request.test === undefined ? [] : [shellQuote(request.test)]),
     // The user who runs the printed command must confirm it again.
-    ...formatOptions(PLAN_OPTIONS, { ...withoutSecrets(omit(request, implied)), yes: undefined }),
+    ...formatOptions(PLAN_OPTIONS, {
+      ...flags,
+      ...(words.length > 0 && { nemesis: words }),
+      yes: undefined,
+    }),
     ...formatOptions(RUN_OPTIONS, omit(runOptions, implied)),
   ];
 }

@@ -106,6 +106,8 @@ export interface Plan {
   readonly nodes: readonly NodeName[];
   /** Set if only the leader serves requests. */
   readonly leaderOnly?: true;
+  /** Set if the system has no failover, so that it needs its first node. */
+  readonly fixedLeader?: true;
   /** The round-trip times between the nodes' regions. They apply throughout the run, in addition to any fault. */
   readonly regions?: Regions;
   readonly options: Readonly<Record<string, boolean | number>>;
@@ -178,6 +180,8 @@ export interface Plan {
   readonly ops: number;
   /** If set, the load ends with the faults once it has this many operations. */
   readonly minOps?: number;
+  /** If set, the load continues beyond `ops` at a steady rate for as long as faults remain. */
+  readonly sustainsLoad?: true;
   readonly timeLimitMs: number;
   /** If set, updates go to write-once keys, at most one in this time. */
   readonly writeOnceMs?: number;
@@ -185,7 +189,9 @@ export interface Plan {
   readonly untilHealed?: true;
   /** The run is invalid if no client was served for this long. */
   readonly maxOutageMs?: number;
-  /** The time that `maxOutageMs` excludes after each period in which hermes withholds a majority. */
+  /** If set, the faults wait while the system is down, and a longer outage makes the run unknown. The nodes' startup time adds to it. */
+  readonly outageLimitMs?: number;
+  /** The time that these limits exclude after each period in which hermes withholds a majority. */
   readonly failoverMs?: number;
   /** The timeouts and leases of a third-party system are assumed to last this long, so a fault should outlast it. */
   readonly outlastMs?: number;

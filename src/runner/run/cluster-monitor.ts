@@ -7,9 +7,11 @@ import type { MissingNode, Reaction, System, SystemEvent } from '../../cluster/s
 import type { Recorder } from '../../history/recorder.ts';
 import { countReportedChanges, LeaderPoll } from './leader-changes.ts';
 import { NodeChanges, type TimedChange } from './node-changes.ts';
+import type { Exits } from './review-logs.ts';
 import type { RunClock } from './run-clock.ts';
 import type {
   InternalViolation,
+  KnownCrash,
   RunRecord,
   SupervisorExit,
   TimedExit,
@@ -21,13 +23,15 @@ export interface MonitoredRun {
   readonly system: System;
   readonly clock: RunClock;
   readonly recorder: Recorder;
-  readonly nemesis: Pick<RunNemesis, 'damaged' | 'explains' | 'isFollower'>;
+  readonly nemesis: Pick<RunNemesis, 'records' | 'damaged' | 'explains' | 'isFollower'>;
   hasOperations(): boolean;
   isDone(): boolean;
   note(text: string): void;
   sample(line: Readonly<Record<string, unknown>>): void;
   /** Ends the workload and the faults, after which the run continues with its final phases. */
-  stopWork(): void;
+  stopWork(cause?: 'failure'): void;
+  /** Resolves with a crash if `--known` accepts it and the node may be restarted. */
+  readonly acceptCrash?: ((exits: Exits) => Promise<KnownCrash | undefined>) | undefined;
   /** Ends the run at once. */
   giveUp(): void;
 }
@@ -40,9 +44,12 @@ export class ClusterMonitor {
   /** The last status that each node actually reported. */
   readonly lastReported = new Map<NodeName, NodeStatus>();
   readonly crashes: TimedExit[] = [];
+  readonly knownCrashes: KnownCrash[] = [];
   readonly excusedExits: TimedExit<ExcusedExit>[] = [];
   readonly leader: LeaderPoll;
   readonly #run: MonitoredRun;
+  /** The crashes whose signature is being determined. */
+  readonly #undecided = new Set<TimedExit>();
   readonly #statusChanges = new NodeChanges();
   readonly #changes: TimedChange[] = [];
   readonly #missing: MissingNode[] = [];
@@ -70,7 +77,8 @@ export class ClusterMonitor {
     this.leader.stop();
     return {
       leaderChanges: countReportedChanges(this.#changes) ?? this.leader.changes,
-      crashes: this.crashes,
+      crashes: [...this.crashes, ...this.#undecided],
+      knownCrashes: [...this.knownCrashes],
       excusedExits: this.excusedExits,
       ...(this.#missing.length > 0 && { missingNodes: this.#missing }),
       changes: this.#changes,
@@ -80,7 +88,7 @@ export class ClusterMonitor {
     };
   }
 
-  take(raw: Exclude<SystemEvent, { type: 'client-error' }>): void {
+  take(raw: Exclude<SystemEvent, { type: 'client-error' | 'manual-fault' }>): void {
     const run = this.#run;
     const event = 'log' in raw ? { ...raw, log: raw.log.map(redact) } : raw;
     // The longer log of an exit only serves to classify it.
@@ -124,9 +132,26 @@ export class ClusterMonitor {
     const isFault = exit.circumstances?.disk && exit.signal === 'SIGKILL';
     if (exit.type === 'excused-exit' && isFault && exit.effect === 'note') return;
     if (exit.type === 'excused-exit') return void this.excusedExits.push({ ...exit, timeNs });
-    // A node that crashes on every start is reported once.
-    if (!this.crashes.some((crash) => crash.node === node)) this.crashes.push({ ...exit, timeNs });
-    this.#run.stopWork();
+    if (this.#run.acceptCrash === undefined) this.#recordCrash({ ...exit, timeNs });
+    else void this.#reviewCrash({ ...exit, timeNs });
+  }
+
+  /** A node that crashes on every start is reported once. */
+  #recordCrash(crash: TimedExit): void {
+    if (!this.crashes.some(({ node }) => node === crash.node)) this.crashes.push(crash);
+    this.#run.stopWork('failure');
+  }
+
+  async #reviewCrash(crash: TimedExit): Promise<void> {
+    const { system, acceptCrash, nemesis } = this.#run;
+    const { knownCrashes, excusedExits } = this;
+    const exits = { crashes: [crash], knownCrashes, excusedExits, faults: nemesis.records };
+    this.#undecided.add(crash);
+    const known = await acceptCrash?.(exits).catch(() => undefined);
+    this.#undecided.delete(crash);
+    if (known === undefined || system.restart === undefined) return this.#recordCrash(crash);
+    this.knownCrashes.push(known);
+    if (!this.#run.isDone()) system.restart(crash.node);
   }
 
   #recordReaction({ node, kind, text }: Reaction): void {

@@ -25,7 +25,7 @@ function damagedNodes(faults: readonly FaultRecord[]): NodeName[] {
 
 /** A node may panic at any time after its files were damaged, and with the exit that a disk error has excused. */
 export function findPanicExcuses(
-  { faults, excusedExits = [] }: RunRecord,
+  { faults, excusedExits = [] }: Pick<RunRecord, 'faults' | 'excusedExits'>,
   node: NodeName,
 ): PanicExcuses {
   const isDamaged = damagedNodes(faults).includes(node);

@@ -7,6 +7,7 @@ const NOTICED_NS = 2e9;
 
 const WAITS: Readonly<Partial<Record<NonNullable<FaultState['waits']>, string>>> = {
   settling: 'the system to settle',
+  recovery: 'the system to serve again',
   leader: 'a node to report a leader',
 };
 

@@ -68,7 +68,7 @@ export class FaultMoments {
     const { steps } = this;
     if (steps === undefined) return inject(fault, done);
     // A node that stops at a step of its recovery never responds.
-    const restart = interruptsRecovery(entry, next) && { awaitsRestart: false };
+    const restart = trapsRecovery(entry, next) && { awaitsRestart: false };
     inject({ ...fault, ...restart }, (report) => {
       const killed = killsNodes(fault) && report.error === undefined ? report.nodes : [];
       if (!killed.includes(nodes[0] as NodeName)) entry.step = undefined;
@@ -85,14 +85,14 @@ export class FaultMoments {
 
   /** Calls `heal`, after setting the trap of the next fault if that waits for a step of the recovery. */
   beforeHealing(entry: FaultState, next: FaultState | undefined, heal: () => void): void {
-    if (this.steps === undefined || !next?.fault.atStep || !interruptsRecovery(entry, next))
+    if (this.steps === undefined || !next?.fault.atStep || !trapsRecovery(entry, next))
       return heal();
     this.#armed.add(next);
     void this.steps.arm(next.nodes[0] as NodeName, next.fault.atStep).then(heal);
   }
 }
 
-function interruptsRecovery({ fault, nodes }: FaultState, next: FaultState | undefined): boolean {
+function trapsRecovery({ fault, nodes }: FaultState, next: FaultState | undefined): boolean {
   const isSameNode = nodes.some((node) => node === next?.nodes[0]);
   return next?.fault.atStep?.inRecovery === true && isSameNode && killsNodes(fault);
 }

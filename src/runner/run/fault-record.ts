@@ -1,7 +1,8 @@
 /** What a run has recorded about each of its faults. */
 import { given } from '../../base/given.ts';
 import type { NodeName } from '../../base/operation.ts';
-import { type Fault, isLongOutage, type Link } from '../../nemesis/fault.ts';
+import type { NemesisEvent } from '../../history/event.ts';
+import { FAILOVER_SEQUENCE, type Fault, isLongOutage, type Link } from '../../nemesis/fault.ts';
 import { formatFault } from '../../nemesis/fault-text.ts';
 import type { MaintenanceRecord } from './maintenance.ts';
 
@@ -20,6 +21,7 @@ export const START_CAUSES = {
   timeout: 'the timeout of its trigger',
   postponement: 'the end of a postponement',
   retry: 'a retry',
+  user: 'hermes cluster',
 } as const;
 
 export const END_CAUSES = {
@@ -33,6 +35,7 @@ export const END_CAUSES = {
   schedule: 'the end of the other faults',
   suspension: 'a suspension of the faults',
   stop: 'the end of the run or phase',
+  user: 'hermes cluster',
 } as const;
 
 export type StartCause = keyof typeof START_CAUSES;
@@ -63,6 +66,10 @@ export interface FaultRecord {
   readonly maintenance?: MaintenanceRecord;
   /** Whether the fault demonstrably took effect. */
   readonly bitten: boolean;
+  /** Set if the fault started after the load had ended. */
+  readonly idle?: true;
+  /** Set if the fault waited for the system to serve, or for the failover tests. */
+  readonly held?: true;
   readonly error: string | undefined;
   /** Whether the faults ended here, because nodes that outlive the run did not recover. */
   readonly unrecovered?: boolean;
@@ -90,11 +97,35 @@ export function describeMoment({
   });
 }
 
+/** Describes the start or the end of a fault for the history. */
+export function toNemesisValue(
+  record: FaultRecord,
+  phase: 'start' | 'stop',
+): NemesisEvent['value'] {
+  const { id, shape, params } = record.fault;
+  const { nodes, links, counters, details, bitten, error, held, endNs: endedNs } = record;
+  const measurements =
+    phase === 'stop'
+      ? { endedNs, counters, bitten, ...given({ details, error }) }
+      : given({ held });
+  return { id, shape, nodes, links, params, ...describeMoment(record), ...measurements };
+}
+
+export function isFailoverTest({ fault }: FaultRecord): boolean {
+  return fault.sequence === FAILOVER_SEQUENCE;
+}
+
 /** Returns how long a fault was in force, without the time that healing it took. */
 export function measureFaultMs({ fault, startNs, endNs }: FaultRecord): number {
   if (startNs === undefined || endNs === undefined) return 0;
   // The record of a long outage also covers the wait for an idle application.
   return Math.round(Math.min(endNs - startNs, isLongOutage(fault) ? fault.forNs : Infinity) / 1e6);
+}
+
+/** A fault that hit an idle system does not count, unless it has changed a node's files or build, on which other rules depend. */
+export function discountIdle(record: FaultRecord): FaultRecord {
+  const isLasting = record.fault.kind === 'corrupt' || record.fault.kind === 'upgrade';
+  return record.idle && !isLasting ? { ...record, bitten: false } : record;
 }
 
 /** Returns whether hermes spared all nodes of a fault, so that nothing was injected. */

@@ -1,7 +1,8 @@
 /** The state of each fault while a schedule is executed. */
 import type { NodeName } from '../../base/operation.ts';
+import { redact } from '../../base/secrets.ts';
 import { killsNodes } from '../../nemesis/constraints.ts';
-import type { Fault } from '../../nemesis/fault.ts';
+import type { Fault, FaultReport } from '../../nemesis/fault.ts';
 import type { EndCause, FaultRecord } from './fault-record.ts';
 
 export type FaultState = { -readonly [K in keyof FaultRecord]: FaultRecord[K] } & {
@@ -9,9 +10,9 @@ export type FaultState = { -readonly [K in keyof FaultRecord]: FaultRecord[K] } 
   /**
    * What a due fault is waiting for. `trigger` is its operation (`--nemesis-after`) or message. `idle` means that the
    * trigger never came or that running pods were still recovering, so the fault starts once no other fault is active.
-   * The others are the stages of a start condition, which only the progress shows.
+   * `recovery` means that the system is down. The others are the stages of a start condition, which only the progress shows.
    */
-  waits: 'trigger' | 'idle' | 'settling' | 'leader' | 'load' | undefined;
+  waits: 'trigger' | 'idle' | 'settling' | 'leader' | 'load' | 'recovery' | undefined;
   waitsSinceNs?: number;
   /** Whether the fault started late, because running pods were still recovering or the faults were suspended. */
   postponed: boolean;
@@ -39,6 +40,25 @@ export function initialState(fault: Fault): FaultState {
     postponed: false,
     cutShort: undefined,
     continued: false,
+  };
+}
+
+export function applyReport(entry: FaultState, report: FaultReport): void {
+  entry.nodes = report.nodes.length > 0 ? report.nodes : entry.nodes;
+  entry.links = report.links.length > 0 ? report.links : entry.links;
+  entry.counters = { ...entry.counters, ...report.counters };
+  if (report.details !== undefined) entry.details = report.details;
+  entry.bitten ||= report.bitten;
+  // The process that injected the fault may not know all of the run's secrets.
+  entry.error ??= report.error && redact(report.error);
+}
+
+export function delayFault(fault: Fault, ns: number): Fault {
+  const { atNs, deadlineNs } = fault;
+  return {
+    ...fault,
+    atNs: atNs + ns,
+    ...(deadlineNs !== undefined && { deadlineNs: deadlineNs + ns }),
   };
 }
 

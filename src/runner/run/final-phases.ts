@@ -47,6 +47,11 @@ const MAX_RESTART_MS = 60_000;
 /** Each operation adds at most one message for the final reads to fetch. The factor allows for redeliveries. */
 const REPEATS_PER_OPERATION = 10;
 
+/** A node that was killed must start again before it can recover. */
+export function estimateRestartMs({ startupMs = 0 }: System): number {
+  return Math.min(startupMs, MAX_RESTART_MS);
+}
+
 export class FinalPhases {
   notRecovered: readonly NotRecovered[] = [];
   notServed: readonly FailedRead[] = [];
@@ -127,9 +132,7 @@ export class FinalPhases {
 
   #awaitServing(done: () => void): void {
     const { system, plan, monitor } = this.#run;
-    // A node that was killed must start again before it can recover.
-    const restartMs = Math.min(system.startupMs ?? 0, MAX_RESTART_MS);
-    const untilNs = system.nowNs() + (plan.final.rejoinMs + restartMs) * MS;
+    const untilNs = system.nowNs() + (plan.final.rejoinMs + estimateRestartMs(system)) * MS;
     const status: System['status'] = (node, report) =>
       system.status(node, (reported) => {
         monitor.recordStatus(node, reported);

@@ -96,6 +96,7 @@ export class Load {
       operations: plan.operations,
       faults: listBurstFaults(plan),
       minOps: plan.operations === undefined ? plan.minOps : undefined,
+      isSustained: plan.operations === undefined && plan.sustainsLoad,
       endNs: plan.coverage ? expectEndNs(plan.faults, plan.coverage) : (episodesNs ?? endNs),
       episodes: episodesNs === undefined ? undefined : describeEpisodes(plan),
       hasHandovers: hasHandovers(plan.faults),

@@ -7,7 +7,9 @@ import type { Anomaly } from '../../checkers/verdict.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { isRolling } from '../../nemesis/constraints.ts';
 import type { Classify } from '../clients/updates.ts';
+import type { Outage } from '../obligations/owed-service.ts';
 import type { Plan } from '../plan/plan.ts';
+import { type FaultRecord, formatFaultRecord } from './fault-record.ts';
 import {
   findWithheldPeriods,
   listClientNodes,
@@ -33,17 +35,21 @@ export interface UpdateStall {
 /** A client retries within two seconds, even without a connection, so a longer gap between requests means that the load is idle. */
 const MAX_RETRY_GAP_NS = 2.5e9;
 
+type OutagePlan = Pick<
+  Plan,
+  'maxOutageMs' | 'failoverMs' | 'ops' | 'nodes' | 'services' | 'leaderOnly' | 'fixedLeader'
+>;
+
 /**
- * Returns an anomaly if an outage reached the plan's limit. A time in which the clients were merely idle is no outage,
- * and a time in which hermes withheld a majority does not count.
+ * Returns the outage of which the most time counts. A time in which the clients were merely idle is no outage, and a time
+ * in which hermes withheld a majority does not count.
  */
-export function findLongOutage(
-  plan: Pick<Plan, 'maxOutageMs' | 'failoverMs' | 'ops' | 'nodes' | 'services' | 'leaderOnly'>,
+function measureLongestOutage(
+  plan: OutagePlan,
   events: readonly HistoryEvent[],
   faults: readonly TimedFault[],
-): Anomaly | undefined {
-  const { maxOutageMs, failoverMs = 0 } = plan;
-  if (maxOutageMs === undefined) return undefined;
+): Record<'fromNs' | 'outageMs' | 'countedMs' | 'withheldMs', number> {
+  const { failoverMs = 0 } = plan;
   const withheld = new IntervalIndex(findWithheldPeriods(plan, events, faults, failoverMs * 1e6));
   const demand = new IntervalIndex(findDemand(plan, events, faults));
   const measure = (wait: Interval): number =>
@@ -54,12 +60,52 @@ export function findLongOutage(
     isServed: completion !== undefined && isResponse(invocation.f, completion),
   });
   const longest = findLongestWait(plan, events, faults, classify, measure);
-  const countedMs = Math.round(measure(longest) / 1e6);
+  return {
+    fromNs: longest.fromNs,
+    outageMs: Math.round(measureLength(longest) / 1e6),
+    countedMs: Math.round(measure(longest) / 1e6),
+    withheldMs: Math.round(sumLengths(intersect(withheld, longest)) / 1e6),
+  };
+}
+
+/** Returns the longest outage if at least `limitMs` of it count. */
+export function findOutage(
+  plan: OutagePlan,
+  events: readonly HistoryEvent[],
+  faults: readonly FaultRecord[],
+  limitMs: number,
+): Outage | undefined {
+  if (!hasSilence(events, limitMs * 1e6)) return undefined;
+  const { fromNs, outageMs, countedMs } = measureLongestOutage(plan, events, faults);
+  if (countedMs < limitMs) return undefined;
+  const last = faults
+    .filter(({ startNs = Infinity }) => startNs <= fromNs)
+    .toSorted((a, b) => (a.startNs as number) - (b.startNs as number))
+    .at(-1);
+  return { fromNs, lengthMs: outageMs, fault: last && formatFaultRecord(last, plan.nodes) };
+}
+
+/** This test spares almost every run the measurement of its outages. */
+function hasSilence(events: readonly HistoryEvent[], ns: number): boolean {
+  let servedNs = 0;
+  for (const event of events) {
+    if (event.time - servedNs >= ns) return true;
+    if (isResponse(event.f, event)) servedNs = event.time;
+  }
+  return false;
+}
+
+/** Returns an anomaly if an outage reached `--max-outage`. The user's limit also applies to a system without failover. */
+export function findLongOutage(
+  { fixedLeader: _, ...plan }: OutagePlan,
+  events: readonly HistoryEvent[],
+  faults: readonly TimedFault[],
+): Anomaly | undefined {
+  const { maxOutageMs, failoverMs = 0 } = plan;
+  if (maxOutageMs === undefined) return undefined;
+  const { fromNs, outageMs, countedMs, withheldMs } = measureLongestOutage(plan, events, faults);
   if (countedMs < maxOutageMs) return undefined;
-  const { fromNs } = longest;
-  const outageMs = Math.round(measureLength(longest) / 1e6);
   const excludedMs = outageMs - countedMs;
-  const withheldMs = Math.round(sumLengths(intersect(withheld, longest)) / 1e6);
   const idleMs = excludedMs - withheldMs;
   const reasons = [
     withheldMs > 0 &&

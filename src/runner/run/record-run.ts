@@ -13,6 +13,7 @@ import { BestEffort } from './best-effort.ts';
 import { buildHeader } from '../plan/history-header.ts';
 import type { LogWatcher } from './log-times.ts';
 import type { LoopDelay } from './results.ts';
+import { acceptCrash } from './review-logs.ts';
 import { RunClock } from './run-clock.ts';
 import type { OnlineViolation, Progress, RunRecord } from './run-record.ts';
 import { Runner, type RunnerOptions } from './runner.ts';
@@ -42,6 +43,7 @@ export interface RunToRecord extends Pick<RecorderOptions, 'beforeEvent'> {
   readonly directory: RunDirectory;
   readonly options: StopSignals &
     Pick<RunnerOptions, 'stopOnViolation' | 'earlierSteps'> & {
+      readonly knownSignatures?: readonly string[] | undefined;
       readonly shared?: Pick<RunnerOptions, 'createNemesis'>;
     };
   readonly observer: RecordingObserver;
@@ -83,6 +85,7 @@ export async function recordRun(
   });
   const events = await openWriter(directory.events);
   const { workload } = setup.context;
+  const { knownSignatures: known = [] } = options;
   const runner = new Runner({
     plan,
     system,
@@ -98,6 +101,7 @@ export async function recordRun(
     independentKeys: setup.context.subject.independentKeys,
     stopOnViolation: options.stopOnViolation,
     earlierSteps: options.earlierSteps,
+    acceptCrash: known.length === 0 ? undefined : (exits) => acceptCrash(run, known, exits),
     createNemesis: options.shared?.createNemesis,
     sample: (line) => events.push(line),
     onProgress: (look) => {

@@ -16,6 +16,7 @@ import { countEpisodes, type EpisodeResults, findDefaultsNs } from './episodes.t
 import { countHandovers } from './conditions/takeover.ts';
 import { given } from '../../base/given.ts';
 import { type FailoverResults, findCaveat, type NarrowedPlan } from '../plan/caveat.ts';
+import { addStartedKinds } from '../obligations/owed-faults.ts';
 import type { Plan } from '../plan/plan.ts';
 import {
   type FaultAvailability,
@@ -201,6 +202,8 @@ export type RunOutcome = Pick<
   | 'anomalies'
   | 'again'
   | 'comparison'
+  | 'consistency'
+  | 'remainder'
 >;
 
 export interface ResultParts {
@@ -230,13 +233,14 @@ export function makeResults(parts: ResultParts): Results {
   const isOnLiveHost = ({ node = '' }: { readonly node?: NodeName }): boolean =>
     !lostNodes.includes(node);
   const { tally, tour } = runRecord;
-  const faults = [...runRecord.faults, ...(tour?.faults ?? [])];
+  const underLoad = [...runRecord.faults, ...(runRecord.manualFaults ?? [])];
+  const faults = [...underLoad, ...(tour?.faults ?? [])];
   // The tour abandons reads and leaves nodes without requests, so it would distort the outages.
   const tourNs = tour?.faults[0]?.startNs ?? Infinity;
   const liveEvents = events.filter((event) => isOnLiveHost(event) && event.time < tourNs);
   const service = measureAvailability(
-    plan.leaderOnly ? mergeNodes(plan, liveEvents, runRecord.faults) : liveEvents,
-    runRecord.faults,
+    plan.leaderOnly ? mergeNodes(plan, liveEvents, underLoad) : liveEvents,
+    underLoad,
     runRecord.changes.filter(isOnLiveHost),
   );
   const classify = createClassifier(parts.workload, events);
@@ -273,7 +277,10 @@ export function makeResults(parts: ResultParts): Results {
       .sort((a, b) => b.count - a.count),
     faults: faults.map((record) => faultResult(record, plan.nodes, service.faults)),
     faultKinds: availabilityByKind(faults, service),
-    ...given({ owedFaults: plan.owedFaults, diskSteps: runRecord.diskSteps }),
+    ...given({
+      owedFaults: addStartedKinds(plan.owedFaults, runRecord.faults),
+      diskSteps: runRecord.diskSteps,
+    }),
     skipped: plan.skipped,
     service: { longestGapMs: service.longestGapMs, longestGapNode: service.longestGapNode || null },
     ...(hasHandovers(plan.faults) && { handovers: countHandovers(runRecord.faults) }),
@@ -283,7 +290,7 @@ export function makeResults(parts: ResultParts): Results {
       defaults: describeDefaults(plan, runRecord),
     }),
     ...(plan.maintenance && { maintenance: runRecord.maintenance }),
-    ...given({ stall: findUpdateStall(plan, liveEvents, runRecord.faults, classify) }),
+    ...given({ stall: findUpdateStall(plan, liveEvents, underLoad, classify) }),
     ...listViewChanges(runRecord),
     recorder: { loopDelay: parts.loopDelay },
     ...(parts.traceHash !== undefined && { traceHash: parts.traceHash }),

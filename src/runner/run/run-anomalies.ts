@@ -2,10 +2,10 @@
 import { capitalize, duration, formatSeconds } from '../../base/format.ts';
 import { formatCrash, maskDetail, maskNumbers } from '../../checkers/signature.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
-import { findError } from '../../cluster/exits/classify-exit.ts';
+import { findError, findExitError } from '../../cluster/exits/classify-exit.ts';
 import { describePanic, type Panic } from './panics.ts';
 import type { RunEvents, RunFacts } from './run-facts.ts';
-import type { TimedExit } from './run-record.ts';
+import type { KnownCrash, TimedExit } from './run-record.ts';
 import { lostItsPort, notRecovered, notServed } from './unknown-reasons.ts';
 
 /** Returns the anomalies of the final check or, if it was undecided, the violation that the online check found. */
@@ -23,18 +23,18 @@ export function listViolations({ checked, violation }: RunFacts): readonly Anoma
   ];
 }
 
-export function listCrashes({ crashes, panics = [] }: RunFacts): Anomaly[] {
+export function listCrashes({ crashes, knownCrashes = [], panics = [] }: RunFacts): Anomaly[] {
+  const repeated = Map.groupBy(knownCrashes, ({ node, anomaly }) => `${node} ${anomaly.form}`);
   const survived = panics.filter(({ node }) => !crashes.some((crash) => crash.node === node));
   return [
     ...crashes.filter((crash) => !lostItsPort(crash)).map((crash) => crashAnomaly(crash, panics)),
     ...survived.map(panicAnomaly),
+    ...repeated.values().map(([first]) => (first as KnownCrash).anomaly),
   ];
 }
 
-function crashAnomaly(
-  { node, code, signal, log, timeNs, closedMs }: TimedExit,
-  panics: readonly Panic[],
-): Anomaly {
+export function crashAnomaly(exit: TimedExit, panics: readonly Panic[]): Anomaly {
+  const { node, code, signal, log, timeNs, closedMs } = exit;
   const exitStatus = signal === null ? `with code ${code}` : `on ${signal}`;
   const [form, event] =
     closedMs === undefined
@@ -53,7 +53,7 @@ function crashAnomaly(
     type: 'crash',
     form:
       panic === undefined
-        ? formatCrash(form, signal === null ? findRootCause(log) : undefined)
+        ? formatCrash(form, describeCause(exit))
         : formatPanicForm(panic, panic.isFatalLine ? form : undefined),
     why: `${node} ${event}${evidence}`,
     operations: [],
@@ -61,9 +61,10 @@ function crashAnomaly(
   };
 }
 
-/** A Java server exits with the same code after any uncaught exception, which only the root cause tells apart. */
-function findRootCause(log: readonly string[]): string | undefined {
-  const [, cause] = /^Caused by: (.+)/.exec(findError(log) ?? '') ?? [];
+/** A server exits with the same code after any uncaught error, which only its message or its root cause tells apart. */
+function describeCause(exit: TimedExit): string | undefined {
+  const [, rootCause] = /^Caused by: (.+)/.exec(findError(exit.log) ?? '') ?? [];
+  const cause = (exit.signal === null ? rootCause : undefined) ?? findExitError(exit);
   return cause && maskDetail(cause);
 }
 

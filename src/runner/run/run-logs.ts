@@ -35,7 +35,7 @@ export async function findPanics(
   patterns: readonly RegExp[],
   crashed: readonly NodeName[] = [],
   declared: readonly RegExp[] = [],
-  findExcuses?: (node: NodeName) => PanicExcuses,
+  findExcuses?: (node: NodeName) => PanicExcuses & { readonly skippedLines?: number | undefined },
 ): Promise<Panic[]> {
   if (patterns.length === 0) return [];
   const clean = (raw: string): string => {
@@ -44,8 +44,12 @@ export async function findPanics(
   };
   const panics = await Promise.all(
     nodeLogs(directory).map(async ([node, file]) => {
-      const search = (wanted: readonly RegExp[]): Promise<Panic | undefined> =>
-        findPanic(node, redactedLines(file, clean), wanted, findExcuses?.(node));
+      const { skippedLines = 0, ...excuses } = findExcuses?.(node) ?? {};
+      const search = (wanted: readonly RegExp[]): Promise<Panic | undefined> => {
+        let line = 0;
+        const lines = redactedLines(file, (raw) => (++line > skippedLines ? clean(raw) : ''));
+        return findPanic(node, lines, wanted, excuses);
+      };
       const panic = await search(patterns);
       if (panic !== undefined || !crashed.includes(node)) return panic;
       const fatal = await search(FATAL_PATTERNS);

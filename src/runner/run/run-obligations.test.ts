@@ -24,6 +24,7 @@ function fault(kind: Fault['kind'], ms: number, nodes: Fault['nodes'] = ['n1']):
   return {
     fault: { kind, nodes, params: {} },
     bitten: true,
+    counters: {},
     startNs: 0,
     endNs: ms * 1e6,
   } as FaultRecord;

@@ -5,10 +5,17 @@ import { isStepSchedule } from '../../nemesis/fault.ts';
 import { checkDataFaulted, checkDiskSteps } from '../obligations/fault-targets.ts';
 import { KINDS } from '../../nemesis/kinds.ts';
 import { findUnmet, type Obligation } from '../obligations/obligation.ts';
-import { findMissingFaults, listEffects, oweKinds } from '../obligations/owed-faults.ts';
+import {
+  addStartedKinds,
+  findMissingFaults,
+  listEffects,
+  oweKinds,
+  SHORTEN_SHUTDOWN,
+} from '../obligations/owed-faults.ts';
+import { checkOutage, checkSchedule } from '../obligations/owed-service.ts';
 import { checkUpdateCount } from '../obligations/owed-updates.ts';
 import type { Plan } from '../plan/plan.ts';
-import { measureFaultMs } from './fault-record.ts';
+import { isFailoverTest, measureFaultMs } from './fault-record.ts';
 import { listUntried } from './coverage.ts';
 import { countHandovers } from './conditions/takeover.ts';
 import type { RunEvents } from './run-facts.ts';
@@ -43,7 +50,7 @@ const MIN_HANDOVERS = 3;
 
 export function listUnmet(run: RunEvents, requirements: Requirements): Obligation[] {
   const planned = run.faults.map(({ fault }) => fault);
-  const { owedFaults = oweKinds(planned) } = requirements;
+  const owedFaults = addStartedKinds(requirements.owedFaults, run.faults) ?? oweKinds(planned);
   const faults = [
     isStepSchedule(planned) ? checkDiskSteps(run.faults) : undefined,
     ...findMissingFaults(owedFaults, listEffects(run.faults)),
@@ -61,7 +68,10 @@ export function listUnmet(run: RunEvents, requirements: Requirements): Obligatio
   return [
     ...(requirements.unmet ?? []),
     ...(run.missingNodes ?? []).map(describeMissingNode),
+    checkOutage(run.longOutage) ?? checkSchedule(run.shortfall),
     checkJoins(run),
+    checkUpgradeShutdowns(run),
+    checkMaxOutage(run),
     ...(requirements.allowMissingFaults ? [] : faults),
     ...(requirements.isSystematic === true ? [] : exercise),
     ...findUnmet(run.obligations ?? [], run.evidence ?? []),
@@ -94,6 +104,37 @@ function checkJoins({ faults }: RunEvents): Obligation | undefined {
     problem: failed.error,
     remedy: "read the nodes' logs, and check the target's members.join",
   };
+}
+
+/** A node that was killed has still been upgraded, but not as an operator would do it. */
+function checkUpgradeShutdowns({ faults }: RunEvents): Obligation | undefined {
+  const forced = faults.find(
+    ({ fault, counters }) => fault.kind === 'upgrade' && counters['forced'],
+  );
+  return (
+    forced && describeShortfall(`before its upgrade, ${forced.details?.[0]}`, SHORTEN_SHUTDOWN)
+  );
+}
+
+/** `--max-outage` could not have failed unless each fault that tests the failover has lasted until its own end. */
+function checkMaxOutage({ faults }: RunEvents): Obligation | undefined {
+  const attempts = Map.groupBy(faults.filter(isFailoverTest), ({ fault }) => String(fault.nodes));
+  const tests = [...attempts.values()].flatMap((each) => each.slice(-1));
+  const unfinished = tests.find(
+    ({ endedBy, bitten }) => !bitten || (endedBy !== 'takeover' && endedBy !== 'limit'),
+  );
+  if (unfinished !== undefined)
+    return describeShortfall(
+      `--max-outage was not tested, because ${unfinished.error ?? 'no effective fault outlasted the failover or that limit'}`,
+      unfinished.error ? "check the target's leader()" : 'raise --time-limit and --ops',
+      'requested',
+    );
+  const stalled = tests.find(({ endedBy }) => endedBy === 'limit');
+  if (stalled === undefined) return undefined;
+  return describeShortfall(
+    `the other nodes acknowledged no update during a ${stalled.fault.kind} of ${joinList(stalled.nodes)} that lasted ${duration(measureFaultMs(stalled))}`,
+    'declare fixedLeader if the system has no failover',
+  );
 }
 
 function checkVacuity(
@@ -177,13 +218,12 @@ function checkHandovers(
 
 function checkCoverage(run: RunEvents, requirements: Requirements): Obligation | undefined {
   const { coverage, faults = [] } = requirements.schedule ?? {};
-  if (coverage === undefined) return undefined;
+  if (coverage === undefined || run.interrupted) return undefined;
   const required = faults.filter(({ handover }) => handover).slice(0, coverage.handovers);
   const names = required.flatMap(({ handover }) => handover?.completes ?? []);
   const untried = listUntried(names, run.faults).map((name) => `"${name}"`);
   if (untried.length === 0) return undefined;
   const moves = `the partition sequences ${joinList(untried)}`;
-  if (run.interrupted) return describeShortfall(`the run ended before ${moves}`, 'let it finish');
   if (run.faults.every(({ stopNs = 0 }) => stopNs < coverage.limitNs))
     return describeShortfall(
       `the load ended before ${moves}`,

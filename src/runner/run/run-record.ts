@@ -1,6 +1,7 @@
 /** The state of a run in progress, and the record of a finished one. */
 import type { OnlineProgress } from '../../checkers/online/online-checker.ts';
 import type { FoundViolation } from '../../checkers/online/online-check.ts';
+import type { Anomaly } from '../../checkers/verdict.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import type { StepCoverage } from '../../nemesis/step-coverage.ts';
 import type { FailedRead } from '../clients/final-reads.ts';
@@ -17,9 +18,17 @@ import type { TimedChange } from './node-changes.ts';
 import type { Tally } from './tally.ts';
 import type { UpdateCounts } from './count-updates.ts';
 import type { Evidence, Obligation } from '../obligations/obligation.ts';
+import type { Outage, ScheduleShortfall } from '../obligations/owed-service.ts';
 
 /** The unexpected exit of a replica, with its time. */
 export type TimedExit<E extends Exit = Exit> = E & { readonly timeNs: number };
+
+export interface KnownCrash {
+  readonly node: NodeName;
+  readonly anomaly: Anomaly;
+  /** The length of the node's log at the crash. A panic in the later lines is another failure. */
+  readonly logLines: number;
+}
 
 /** The exit of the cluster's supervisor during the run, with its time. */
 export type SupervisorExit = Extract<SystemEvent, { type: 'gone' }> & { readonly timeNs: number };
@@ -83,6 +92,8 @@ export interface RunRecord {
   readonly faults: readonly FaultRecord[];
   /** Its partitions are not among `faults`, because they occur without a load and so meet no obligation. */
   readonly tour?: TourRecord | undefined;
+  /** The faults that `hermes cluster` injected, which meet no obligation either. */
+  readonly manualFaults?: readonly FaultRecord[];
   readonly diskSteps?: StepCoverage | undefined;
   readonly bulkBytes?: number | undefined;
   /** The maintenance operations that ran in the background. */
@@ -102,6 +113,8 @@ export interface RunRecord {
   /** The wrong response that the initial check of the client found, in which case the workload never started. */
   readonly wrongResponse?: WrongResponse | undefined;
   readonly crashes: readonly TimedExit[];
+  /** The crashes that `--known` accepted, and after which the node was restarted. They are not among `crashes`. */
+  readonly knownCrashes?: readonly KnownCrash[];
   readonly excusedExits?: readonly TimedExit<ExcusedExit>[];
   /** The nodes that did not rejoin after a membership change, if any. */
   readonly missingNodes?: readonly MissingNode[];
@@ -114,6 +127,9 @@ export interface RunRecord {
   readonly broken?: InternalViolation | undefined;
   /** Whether the user stopped the run early. */
   readonly interrupted: boolean;
+  readonly shortfall?: ScheduleShortfall | undefined;
+  /** An outage that was longer than the limit of the final wait for recovery. */
+  readonly longOutage?: Outage | undefined;
   /** The violation that the online check found. */
   readonly violation?: OnlineViolation | undefined;
   /** Descriptions of what the online check deferred to the final check. */

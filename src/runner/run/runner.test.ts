@@ -140,7 +140,7 @@ describe('a run with faults', () => {
   });
 
   test('retries a kind of fault that never took effect after all other faults', async () => {
-    const plan = planOf({ ...withFaults('pause', 'kill'), ops: 300 });
+    const plan = planOf({ ...withFaults('pause', 'kill'), ops: 300, sustainsLoad: true });
     const kills = plan.faults.filter(({ kind }) => kind === 'kill');
     const ineffective = new Set(kills.map(({ id }) => id));
     const { runRecord, system } = await driveMap(plan, {}, (map) => {

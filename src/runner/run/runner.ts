@@ -20,25 +20,30 @@ import { injectWithSurge } from '../clients/surge.ts';
 import type { Access } from '../clients/updates.ts';
 import type { Workload } from '../clients/workload.ts';
 import type { Obligation } from '../obligations/obligation.ts';
+import type { ScheduleShortfall } from '../obligations/owed-service.ts';
 import { endsWithFaults, type Plan } from '../plan/plan.ts';
 import { BackgroundMaintenance } from './background-maintenance.ts';
-import { ClusterMonitor } from './cluster-monitor.ts';
+import { ClusterMonitor, type MonitoredRun } from './cluster-monitor.ts';
 import { countUpdates } from './count-updates.ts';
 import { excuseDamagedNodes } from './damaged-nodes.ts';
 import { EpisodeComparison } from './episode-comparison.ts';
 import { addEpisodes } from './episodes.ts';
-import { FinalPhases } from './final-phases.ts';
+import { estimateRestartMs, FinalPhases } from './final-phases.ts';
 import { FinalTour } from './final-tour.ts';
 import { initialCheck, type WrongResponse } from './initial-check.ts';
 import { Load } from './load.ts';
-import type { FaultRecord } from './fault-record.ts';
+import { ManualFaults } from './manual-faults.ts';
+import { findOutage } from './long-outage.ts';
+import { discountIdle, type FaultRecord } from './fault-record.ts';
 import { NemesisRun, type NemesisRunOptions } from './nemesis-run.ts';
 import type { RunClock } from './run-clock.ts';
 import type { Injector, RunControls, RunExtension } from './run-extension.ts';
 import type { OnlineViolation, Phase, Progress, RunRecord } from './run-record.ts';
+import { ServiceWatch } from './service-watch.ts';
 import type { RunNemesis } from './shared-nemesis.ts';
 
-export interface RunnerOptions extends Pick<NemesisRunOptions, 'earlierSteps'> {
+export interface RunnerOptions
+  extends Pick<NemesisRunOptions, 'earlierSteps'>, Pick<MonitoredRun, 'acceptCrash'> {
   readonly plan: Plan;
   readonly system: System;
   readonly workload: Workload;
@@ -100,6 +105,10 @@ export class Runner {
   readonly #load: Load;
   readonly #injector: Injector;
   readonly #nemesis: RunNemesis;
+  readonly #manualFaults: ManualFaults;
+  readonly #service: ServiceWatch;
+  /** It is absent if the run does not require the system to serve during its faults. */
+  readonly #outageLimitMs: number | undefined;
   readonly #maintenance: BackgroundMaintenance;
   readonly #monitor: ClusterMonitor;
   readonly #finalPhases: FinalPhases;
@@ -116,6 +125,7 @@ export class Runner {
   #isStopping = false;
   #isInterrupted = false;
   #isCutShort = false;
+  #endCause: ScheduleShortfall['cause'];
   #isStoppedByViolation = false;
   #violation: OnlineViolation | undefined;
   #wrongResponse: WrongResponse | undefined;
@@ -134,12 +144,26 @@ export class Runner {
       onEvent: (event, access, invocation) => this.#onOperation(event, access, invocation),
       estimate: () => this.#nemesis.coverage?.advance() ?? { share: 1, leftNs: 0 },
       onDone: () => {
-        this.#nemesis.onLoadDone?.();
+        // Explicit operations may precede their faults on purpose, and a load that drives itself has no clients here.
+        if (options.plan.operations === undefined && !this.#load.own?.isSelfDriven)
+          this.#nemesis.onLoadDone();
+        if (!this.#isStopping) this.#endCause ??= 'load';
         this.#onWorkDone('clients');
       },
       onMistake: (error) => this.#abort(error),
     });
-    const { system, plan } = options;
+    const { system, plan, clock } = options;
+    this.#manualFaults = new ManualFaults(options, (record, phase) => {
+      this.#sampleFault(record, phase);
+      if (phase === 'stop') this.#service.onHealed(record);
+    });
+    this.#service = new ServiceWatch(
+      plan,
+      () => clock.nowNs(),
+      () => [...this.#nemesis.listActive(), ...this.#manualFaults.listActive()],
+    );
+    if (plan.operations === undefined && this.#load.own === undefined)
+      this.#outageLimitMs = plan.outageLimitMs && plan.outageLimitMs + estimateRestartMs(system);
     this.#injector = extensions.reduce<Injector>(
       (inner, each) => each.wrapInjector?.(inner) ?? inner,
       {
@@ -165,7 +189,7 @@ export class Runner {
       nemesis: this.#nemesis,
       hasOperations: () => this.#load.tally.invoked > 0,
       sample: (line) => this.#sample(line),
-      stopWork: () => this.#stopWork(),
+      stopWork: (cause) => this.#stopWork(cause),
       giveUp: () => this.#giveUp(),
     });
     this.#tour = this.#nemesis.hasOtherRuns === true ? undefined : this.#createTour();
@@ -204,7 +228,7 @@ export class Runner {
     if (this.#phase === 'done') return;
     const { system, plan } = this.#options;
     this.#isInterrupted = true;
-    this.#stopWork();
+    this.#stopWork('interruption');
     // A simulated wait takes no time.
     if (completesChecks || plan.sim !== undefined) return;
     system.at(system.nowNs() + INTERRUPTION_NS, () => this.#cutShort());
@@ -259,6 +283,7 @@ export class Runner {
   #start(): void {
     const { plan, clock } = this.#options;
     clock.begin();
+    this.#manualFaults.start();
     this.#options.onProgress?.(() => this.#progress());
     this.#monitor.start(plan.faults.length > 0);
     for (const extension of this.#extensions) extension.start?.(this.#createControls());
@@ -306,12 +331,13 @@ export class Runner {
     const { system, plan, clock } = this.#options;
     this.#nemesis.start(nowNs, nowNs - leadNs);
     this.#maintenance.start();
-    system.at(clock.systemNs(nowNs + plan.timeLimitMs * MS), () => this.#stopWork());
+    system.at(clock.systemNs(nowNs + plan.timeLimitMs * MS), () => this.#stopWork('time'));
   }
 
-  #stopWork(): void {
+  #stopWork(cause?: ScheduleShortfall['cause']): void {
     if (this.#phase !== 'working') return;
     const { system, plan } = this.#options;
+    if (!this.#isStopping) this.#endCause ??= cause;
     this.#isStopping = true;
     this.#load.clients.stop();
     this.#nemesis.stop();
@@ -371,12 +397,20 @@ export class Runner {
     this.#enter('done');
     this.#maintenance.stop();
     for (const extension of this.#extensions) extension.finish?.();
-    const { system, recorder, clock, onlineChecker } = this.#options;
+    const { system, plan, recorder, clock, onlineChecker } = this.#options;
     const { tally, own, workload } = this.#load;
     const { notRecovered, notServed, finalWrite } = this.#finalPhases;
+    const faults = this.#nemesis.records.map((each) => this.#monitor.leader.refuteTakeover(each));
+    const manualFaults = this.#manualFaults.records;
+    const limitMs = plan.maxOutageMs === undefined ? this.#outageLimitMs : undefined;
     const record: RunRecord = {
       ...this.#monitor.stop(),
-      faults: this.#nemesis.records.map((each) => this.#monitor.leader.refuteTakeover(each)),
+      faults: faults.map(discountIdle),
+      shortfall: this.#measureShortfall(faults),
+      longOutage: limitMs
+        ? findOutage(plan, recorder.history.events, [...faults, ...manualFaults], limitMs)
+        : undefined,
+      manualFaults,
       tour: this.#tour?.record,
       diskSteps: this.#nemesis.diskSteps,
       maintenance: this.#maintenance.records,
@@ -401,6 +435,28 @@ export class Runner {
     };
     this.#ended.resolve(excuseDamagedNodes(record));
     system.finish();
+  }
+
+  /** A schedule with fixed times fills the time limit, so it need not have ended by then. */
+  #measureShortfall(faults: readonly FaultRecord[]): ScheduleShortfall {
+    const cause = this.#endCause;
+    const omitted = this.#nemesis.listOmitted();
+    const unstarted = faults.filter(({ startNs }) => startNs === undefined);
+    return {
+      cause,
+      omitted:
+        cause === 'outage'
+          ? unstarted.length
+          : omitted.filter(({ fault }) => cause !== 'time' || fault.episode).length,
+      idle: faults.filter(({ idle }) => idle).length,
+      error: unstarted.find(({ error }) => error)?.error,
+    };
+  }
+
+  /** Sends a request while the faults wait for the system, and ends them once the run can no longer pass. */
+  #probe(): void {
+    if (!this.#load.clients.probe()) this.#service.reset();
+    if (this.#service.exceeds(this.#outageLimitMs ?? Infinity)) this.#stopWork('outage');
   }
 
   /** Ends the run at once, without the final reads. */
@@ -433,6 +489,10 @@ export class Runner {
       recorder,
       faults: plan.faults,
       coverage: plan.coverage,
+      service: {
+        isDown: () => this.#outageLimitMs !== undefined && this.#service.isDown,
+        probe: () => this.#probe(),
+      },
       earlierSteps: this.#options.earlierSteps,
       onRetry: (kind) =>
         this.#notes.push(`${kind} did not take effect as scheduled and was retried at the end`),
@@ -516,6 +576,7 @@ export class Runner {
     const checker = this.#violation === undefined ? this.#options.onlineChecker : undefined;
     checker?.take(event);
     if (checker?.violation !== undefined) this.#recordViolation(checker.violation);
+    this.#service.observe(event);
     this.#nemesis.observe(event, access);
   }
 
@@ -534,6 +595,7 @@ export class Runner {
     this.#notifyExtensions(fault, nodes, phase);
     if (phase === 'start') return;
     this.#healedNs = this.#options.system.nowNs();
+    this.#service.onHealed(record);
     this.#comparison?.onHealed(fault, nodes);
     if (error !== undefined && KINDS[fault.kind].endsRunOnError) this.#stopWork();
   }
@@ -547,6 +609,7 @@ export class Runner {
     if (this.#phase === 'done') return;
     if (event.type === 'exit' || event.type === 'excused-exit')
       event = this.#extensions.find((each) => each.reviewExit)?.reviewExit?.(event) ?? event;
+    if (event.type === 'manual-fault') return this.#manualFaults.take(event);
     if (event.type !== 'client-error') return this.#monitor.take(event);
     const { hook, error } = event;
     if (hook === 'connect') this.#onConnectError(error);
@@ -579,14 +642,15 @@ export class Runner {
 
   #stopForViolation(): void {
     this.#isStoppedByViolation = this.#options.stopOnViolation === true;
-    if (this.#isStoppedByViolation) this.#stopWork();
+    if (this.#isStoppedByViolation) this.#stopWork('failure');
   }
 
   /** A node with damaged files may rightly refuse to start. */
   #listRestarted(): NodeName[] {
     const restarted = this.#nemesis.records
       .filter(({ fault, startNs }) => startNs !== undefined && killsNodes(fault))
-      .flatMap(({ nodes }) => nodes);
+      .flatMap(({ nodes }) => nodes)
+      .concat(this.#monitor.knownCrashes.map(({ node }) => node));
     return this.#options.system.nodes.filter(
       (node) => restarted.includes(node) && !this.#nemesis.damaged(node),
     );
@@ -603,7 +667,7 @@ export class Runner {
       phase: this.#phase,
       timeNs: clock.nowNs(),
       tally: this.#load.tally,
-      faults: [...records, ...(this.#tour?.record?.faults ?? [])],
+      faults: [...records, ...this.#manualFaults.records, ...(this.#tour?.record?.faults ?? [])],
       coverage: coverage && addEpisodes(coverage.measure(), records),
       waiting: this.#nemesis.describeWait?.(),
       status: this.#monitor.status,

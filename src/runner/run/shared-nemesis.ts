@@ -9,6 +9,8 @@ export interface RunNemesis extends Pick<
   NemesisRun,
   | 'records'
   | 'listActive'
+  | 'listOmitted'
+  | 'onLoadDone'
   | 'diskSteps'
   | 'explains'
   | 'damaged'
@@ -24,7 +26,6 @@ export interface RunNemesis extends Pick<
   readonly isShared?: boolean;
   /** Only a run that has the cluster to itself ends by coverage. */
   readonly coverage?: NemesisRun['coverage'];
-  onLoadDone?: NemesisRun['onLoadDone'];
   describeWait?: NemesisRun['describeWait'];
   /** Whether another run observes the cluster on behalf of this one. */
   readonly isFollower?: boolean;
@@ -37,6 +38,8 @@ export class SharedNemesis {
   readonly #runs = new Map<number, NemesisRunOptions>();
   readonly #runCount: number;
   readonly #unready: Set<number>;
+  /** The runs whose load has not ended. */
+  readonly #loading: Set<number>;
   readonly #ready = Promise.withResolvers<void>();
   #started = false;
   #done = false;
@@ -45,11 +48,18 @@ export class SharedNemesis {
   constructor(system: System, faults: readonly Fault[], runs: number, earlierSteps?: StepCoverage) {
     this.#runCount = runs;
     this.#unready = new Set(Array(runs).keys());
+    this.#loading = new Set(this.#unready);
     this.#nemesis = new NemesisRun({
       system,
       faults,
       earlierSteps,
       retries: false,
+      service: {
+        isDown: () =>
+          this.#loading.size > 0 &&
+          this.#loading.values().every((run) => this.#runs.get(run)?.service?.isDown()),
+        probe: () => this.#runs.forEach((run) => run.service?.probe()),
+      },
       recorder: {
         nemesis: (f, value) => this.#runs.forEach((run) => run.recorder.nemesis(f, value)),
       },
@@ -82,6 +92,10 @@ export class SharedNemesis {
         return nemesis.records;
       },
       listActive: () => nemesis.listActive(),
+      listOmitted: () => nemesis.listOmitted(),
+      onLoadDone: () => {
+        if (this.#loading.delete(run) && this.#loading.size === 0) nemesis.onLoadDone();
+      },
       get diskSteps() {
         return nemesis.diskSteps;
       },
@@ -105,6 +119,7 @@ export class SharedNemesis {
   /** Removes a run that has ended, so that the others do not wait for it. It is idempotent. */
   leave(run: number): void {
     this.#runs.delete(run);
+    this.#loading.delete(run);
     void this.#arrive(run);
   }
 

@@ -5,12 +5,12 @@ import { isSilence } from '../../base/outcomes.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
 import { getEffect } from '../../cluster/exits/assess-exit.ts';
 import { reportsPortInUse } from '../../cluster/port-in-use.ts';
-import type { Doubt } from '../obligations/finding.ts';
+import { type Doubt, RECOVERY_REASONS } from '../obligations/finding.ts';
 import type { RunEvents, RunFacts } from './run-facts.ts';
 import type { TimedExit } from './run-record.ts';
 
 export function isFailedRecovery(verdict: Verdict): boolean {
-  return verdict.valid === 'unknown' && ['not-recovered', 'not-served'].includes(verdict.reason);
+  return verdict.valid === 'unknown' && RECOVERY_REASONS.has(verdict.reason);
 }
 
 export function notChecked(run: RunFacts): Doubt | undefined {
@@ -21,8 +21,8 @@ export function notChecked(run: RunFacts): Doubt | undefined {
   return outage ?? { reason, why, ...given({ detail }) };
 }
 
-export function checkersDisagree({ violation }: RunEvents): Doubt | undefined {
-  if (violation === undefined) return undefined;
+export function checkersDisagree({ violation, checked }: RunFacts): Doubt | undefined {
+  if (violation === undefined || checked.valid !== true) return undefined;
   return {
     reason: 'crashed-check',
     why: `The online check found no valid order for the operation of event ${violation.invoke.index}, but the final check found one. This is a bug in the checker.`,

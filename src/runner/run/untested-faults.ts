@@ -1,7 +1,8 @@
 /** Lists the faults that a run left out, so that a pass does not suggest more than it tested. */
 import { joinList } from '../../base/format.ts';
 import { hasHandovers } from '../../nemesis/fault.ts';
-import { FAULT_KINDS, KINDS, listKindsNeeding } from '../../nemesis/kinds.ts';
+import { FAULT_KINDS, type FaultKind, KINDS, listKindsNeeding } from '../../nemesis/kinds.ts';
+import { EXCLUDED } from '../../nemesis/support.ts';
 import type { PlanContext } from '../plan/plan-context.ts';
 import type { Plan } from '../plan/plan.ts';
 import { listUntried } from './coverage.ts';
@@ -15,13 +16,20 @@ export function listUntestedFaults(
   faults: readonly FaultRecord[],
   context: PlanContext,
 ): string[] {
-  const { services, owedFaults = [] } = plan;
+  const { services, owedFaults = [], omittedActions = {} } = plan;
   const { capabilities } = context;
   const effective = faults.filter(({ bitten }) => bitten);
+  // A plain run would have these kinds if the machine supported them, such as a power loss without FUSE.
+  const unsupported = listKindsNeeding('mountedDisks', 'faultPoints').filter(
+    (kind) => kind in omittedActions && capabilities[kind] !== true,
+  );
+  const isExpected = (kind: FaultKind): boolean =>
+    [true, EXCLUDED].includes(capabilities[kind]) || owedFaults.some((owed) => owed.kind === kind);
   const kinds = FAULT_KINDS.filter(
     (kind) =>
       KINDS[kind].common &&
-      (capabilities[kind] === true || owedFaults.some((owed) => owed.kind === kind)) &&
+      isExpected(kind) &&
+      !unsupported.includes(kind) &&
       !effective.some(({ fault }) => fault.kind === kind),
   );
   const restarted = effective.flatMap(({ fault, nodes, counters }) =>
@@ -36,22 +44,16 @@ export function listUntestedFaults(
   return [
     ...neverRestarted.map((node) => `restart of ${node}`),
     ...kinds,
-    ...listUnsupported(plan, context),
+    ...Array.from(
+      Map.groupBy(unsupported, (kind) => omittedActions[kind]),
+      ([reason, same]) => `${joinList(same)} (${reason})`,
+    ),
     ...(hasLinks && !hasDelay && !plan.workload.isTest ? ['link:delay'] : []),
     ...(hasHandovers(plan.faults) ? listUntestedMoves(plan, faults) : []),
     ...listUntestedPhases(plan, faults, context),
     ...listUnused(plan, faults, context),
     ...listUndeclared(plan, context),
   ];
-}
-
-/** Returns the kinds that a plain run would have if the machine supported them, such as a power loss without FUSE. */
-function listUnsupported({ omittedActions = {} }: Plan, { capabilities }: PlanContext): string[] {
-  const kinds = listKindsNeeding('mountedDisks', 'faultPoints').filter(
-    (kind) => kind in omittedActions && capabilities[kind] !== true,
-  );
-  const groups = Map.groupBy(kinds, (kind) => omittedActions[kind]);
-  return Array.from(groups, ([reason, same]) => `${joinList(same)} (${reason})`);
 }
 
 /** Returns the sequences of moves that were impossible or did not fit, and their crash if it never took effect. */

@@ -115,7 +115,7 @@ test.each<[Outcome, string[]]>([
       f === 'store' && nowNs > OUTAGE_NS ? outcome : undefined,
     );
     expect(record.finalWrite).toBeUndefined();
-    const unmet = listUnmet(record, { allowMissingFaults: true });
+    const unmet = listUnmet({ ...record, shortfall: undefined }, { allowMissingFaults: true });
     expect(unmet.map(({ problem }) => problem)).toEqual(problems);
   },
 );

@@ -21,6 +21,8 @@ export type TimedFault = Pick<
   'fault' | 'nodes' | 'links' | 'startNs' | 'endNs' | 'stopNs'
 >;
 
+type Membership = Pick<Plan, 'nodes' | 'services' | 'fixedLeader'>;
+
 /** The service needs `size` of these nodes. */
 interface Quorum {
   readonly nodes: readonly NodeName[];
@@ -28,16 +30,16 @@ interface Quorum {
 }
 
 /** A node that serves no client is assumed to have restarted after this long. */
-const RESTART_NS = 10e9;
+export const RESTART_NS = 10e9;
 
 /** Returns disjoint periods in ascending order. Each includes the failover that follows it. */
 export function findWithheldPeriods(
-  { nodes, services }: Pick<Plan, 'nodes' | 'services'>,
+  plan: Membership,
   events: readonly HistoryEvent[],
   faults: readonly TimedFault[],
   failoverNs: number,
 ): Interval[] {
-  const quorums = listQuorums(nodes, services);
+  const quorums = listQuorums(plan);
   const members = quorums.flatMap((quorum) => quorum.nodes);
   const clientNodes = listClientNodes(events);
   const changes = addRestarts(faults, events)
@@ -63,6 +65,10 @@ export function findWithheldPeriods(
   return periods;
 }
 
+export function withholdsMajority(plan: Membership, active: readonly TimedFault[]): boolean {
+  return findMajority(active, listQuorums(plan), plan.nodes).length === 0;
+}
+
 export function listClientNodes(events: readonly HistoryEvent[]): NodeName[] {
   return [...new Set(events.flatMap(({ node }) => node ?? []))];
 }
@@ -73,13 +79,17 @@ export function listStopped({ fault, nodes }: TimedFault): readonly NodeName[] {
   return silences && !isRolling(fault) ? nodes : [];
 }
 
-/** Each group of services needs a majority, except for a pair without data, such as two proxies, which does not vote. */
-function listQuorums(allNodes: readonly NodeName[], services: Plan['services']): Quorum[] {
+/**
+ * Each group of services needs a majority, except for a pair without data, such as two proxies, which does not vote. A system
+ * without failover also needs its first node.
+ */
+function listQuorums({ nodes: allNodes, services, fixedLeader }: Membership): Quorum[] {
   const data = services === undefined ? allNodes : listDataNodes(services);
-  return (services?.groups ?? [allNodes]).map((nodes) => {
+  const majorities = (services?.groups ?? [allNodes]).map((nodes) => {
     const isRedundant = nodes.length === 2 && !nodes.some((node) => data.includes(node));
     return { nodes, size: isRedundant ? 1 : Math.floor(nodes.length / 2) + 1 };
   });
+  return fixedLeader ? [...majorities, { nodes: allNodes.slice(0, 1), size: 1 }] : majorities;
 }
 
 /** Returns the time since which enough of the nodes have been in the majority, or infinity if too few are. */
@@ -101,7 +111,7 @@ function findMajority(
   if (active.some(({ fault }) => fault.handover?.updates === 0 || isRelayOutage(fault))) return [];
   // A rolling kill may proceed as soon as a node accepts clients, which can be long before the election that it needs.
   if (active.some(({ fault }) => isRolling(fault))) return [];
-  const members = quorums.flatMap(({ nodes }) => nodes);
+  const members = [...new Set(quorums.flatMap(({ nodes }) => nodes))];
   const stopped = active.flatMap(listStopped);
   const running = members.filter((node) => !stopped.includes(node));
   const links = active.flatMap((record) => (record.fault.kind === 'partition' ? record.links : []));

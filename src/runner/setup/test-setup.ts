@@ -9,6 +9,7 @@ import { UserError } from '../../base/user-error.ts';
 import type { Build, Runtime, RuntimeOptions, Upgrade } from '../../cluster/runtime.ts';
 import type { DryRun } from '../../cluster/dry-run.ts';
 import type { Nemesis } from '../../nemesis/fault.ts';
+import { withExclusions } from '../../nemesis/support.ts';
 import type { Target } from '../../cluster/target.ts';
 import { resolveBin } from '../../base/modules/resolve-bin.ts';
 import { type BuildInfo, buildInfo } from './build-info.ts';
@@ -25,7 +26,7 @@ import { withPayloads } from '../payloads/with-payloads.ts';
 import { warnOfNoPayloads } from '../plan/plan-payloads.ts';
 import type { PlanContext } from '../plan/plan-context.ts';
 import type { Plan } from '../plan/plan.ts';
-import type { PlanRequest } from '../plan/plan-request.ts';
+import { type PlanRequest, separateExclusions } from '../plan/plan-request.ts';
 import { usedOperations } from '../plan/plan-workload.ts';
 import { type LoadedWorkload, loadNemesis } from './user-modules.ts';
 import { isPath, type Loaded } from '../../base/modules/user-module.ts';
@@ -83,6 +84,7 @@ export async function prepareSetup(
     if (extension !== undefined) extensions.push(extension);
     request = { ...request, ...extension?.options };
   }
+  request = separateExclusions(request);
   const build = await buildInfo();
   const clusterFlags = request.cluster === undefined ? {} : await readClusterFlags(request.cluster);
   const subject = await resolveWithCluster(request, clusterFlags, extensions);
@@ -260,7 +262,10 @@ async function buildContext(request: PlanRequest, resolved: ResolvedRequest): Pr
     modes,
     ...(modes.some(({ name }) => name === clusterFlags.mode) && { mode: clusterFlags.mode }),
     subject,
-    capabilities: await withNetworkRemedy(deployment.capabilities, request, subject),
+    capabilities: withExclusions(
+      await withNetworkRemedy(deployment.capabilities, request, subject),
+      request.excludedFaults,
+    ),
     workload: workload.value,
     extensions: resolved.extensions,
     nemeses: new Map([...nemeses].map(([path, { value }]) => [path, value])),

@@ -63,6 +63,8 @@ function withFixedLength(original: Plan, { nemesis }: History): Plan {
     sequences: _,
     omittedActions: __,
     omittedPhases: ___,
+    // The steps of a recipe no longer say which of them may interrupt a recovery.
+    outageLimitMs: ____,
     ...plan
   } = original;
   if (coverage === undefined) return plan;

@@ -36,7 +36,8 @@ function toStep(plan: Plan, start: NemesisEvent, stop: NemesisEvent | undefined)
   const planned = plan.faults.find((each) => each.id === id && each.kind === kind);
   const endNs = Number(stop?.value['endedNs'] ?? start.time);
   // The end of the run may have cut the fault short.
-  const plannedNs = planned?.adaptive === undefined || !stop ? planned?.forNs : undefined;
+  const hasFixedLength = planned?.adaptive === undefined && planned?.failoverLimitNs === undefined;
+  const plannedNs = hasFixedLength || !stop ? planned?.forNs : undefined;
   const { awaitsRestart, awaitsServices, checksRecovery, afterWrites } = planned ?? {};
   const { after, afterOnNode, waitNs, recoveryNs, preemptsAfterNs, handover } = planned ?? {};
   const target = nodes[0] ?? links[0]?.[0];

@@ -1,7 +1,7 @@
 /** Decides how a finished run counts in a hunt, and lists its failures and features. */
 import { capitalize } from '../../base/format.ts';
 import { given } from '../../base/given.ts';
-import { groupAnomalies, isKnown } from '../../checkers/known-failures.ts';
+import { groupAnomalies, isKnown, revealUnknown } from '../../checkers/known-failures.ts';
 import { getSignature, isCrash } from '../../checkers/signature.ts';
 import { findCoverage, findTrace, namesFault } from '../../checkers/steps/step-events.ts';
 import { describeCoverage, formatReplayedTrace } from '../../checkers/steps/trace-text.ts';
@@ -89,7 +89,12 @@ export function classifyRun(
   run: FinishedRun,
   { knobs, known, served = [] }: RunContext,
 ): ClassifiedRun {
-  const { plan, verdict, history, faults, leaderChanges } = run;
+  const { plan, history, faults, leaderChanges } = run;
+  // A crash is known here only if the run could not continue after it, which the next round makes up for.
+  const hasCrash = run.verdict.valid === false && run.verdict.anomalies.some(isCrash);
+  const revealed = hasCrash ? run.verdict : revealUnknown(run.verdict, known);
+  const isHidden = revealed.valid === 'unknown' && SUSPECT_REASONS.has(revealed.reason);
+  const verdict = isHidden ? revealed : run.verdict;
   if (verdict.valid === 'unknown' && verdict.checker === 'preflight')
     return { class: 'wasted', cause: verdict.why, why: verdict.why, isFinal: true };
   if (
@@ -207,8 +212,12 @@ function listDifferences({ comparison }: Verdict): RunFailure[] {
 
 function listFailures(verdict: Verdict, plan: Plan): RunFailure[] {
   if (verdict.valid === true) return [];
-  if (verdict.valid === 'unknown')
-    return verdict.reason === NOT_ATOMIC ? [] : [toSuspicion(verdict, plan)];
+  if (verdict.valid === 'unknown') {
+    const { reason, why, detail } = verdict;
+    const known = (detail?.['known'] ?? []) as readonly string[];
+    const accepted = known.map((signature): RunFailure => ({ signature, why, status: 'known' }));
+    return reason === NOT_ATOMIC ? [] : [toSuspicion(verdict, plan), ...accepted];
+  }
   return [...groupAnomalies(verdict)].map(([signature, [first]]): RunFailure => {
     const { type, why } = first as Anomaly;
     const trace = findTrace(first as Anomaly);

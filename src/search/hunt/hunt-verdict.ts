@@ -4,12 +4,14 @@ import { MISSED_SERVER } from './classify-run.ts';
 import { describeUntested } from './declarations.ts';
 import type { FailureGroup, GroupStatus, HuntResult } from './hunt-result.ts';
 import { countUseful, listKinds, type Tally } from './hunt-tally.ts';
-import type { Obligation } from '../../runner/obligations/obligation.ts';
+import { listWeaknesses, type Obligation } from '../../runner/obligations/obligation.ts';
 import { findMissingFaults, type OwedFault } from '../../runner/obligations/owed-faults.ts';
 import { explainWeakExits } from '../../runner/run/excused-exits.ts';
 import { NOT_ATOMIC } from '../../checkers/serial/serial-events.ts';
 
 export type Conclusion = Tally & Pick<HuntResult, 'valid' | 'why' | 'weak' | 'weakReason'>;
+
+export const UNFINISHED = 'The hunt has not finished: it was killed, or it is still running.';
 
 const STATUS_ORDER: readonly GroupStatus[] = ['new', 'unpromised', 'suspect', 'known'];
 
@@ -40,12 +42,12 @@ export function conclude(tally: Tally, gap?: string): Conclusion {
 function explainWeakness({ runs, coverage }: Tally): string {
   const counted = countUseful(runs);
   const { minRuns = MIN_RUNS } = coverage;
-  const unmet = findUnmetFault(coverage.unsupportedFaults ?? [], coverage);
+  const unmet = listUnmetFaults(coverage.unsupportedFaults ?? [], coverage);
   const untested = describeUntested(coverage).join('; ');
   const exits = explainWeakExits(coverage.excusedExits);
   const reasons = [
     exits && `in some runs, ${exits}`,
-    unmet && `${unmet.problem} (${unmet.remedy})`,
+    ...listWeaknesses(unmet),
     counted < minRuns && !untested && `only ${plural(counted, 'run')} finished (${MORE_TIME})`,
     untested && `the hunt ended before it had tested ${untested} (${MORE_TIME})`,
   ];
@@ -103,23 +105,23 @@ function explainUnknown({ runs, groups, coverage }: Tally): string | undefined {
 
 function explainMissingFaults(coverage: Tally['coverage']): string | undefined {
   const owed = coverage.namedFaults?.map((kind): OwedFault => ({ kind, origin: 'named' }));
-  const missing = findUnmetFault(owed ?? [], coverage);
+  const [missing] = listUnmetFaults(owed ?? [], coverage);
   return (
     missing &&
     `${missing.problem}. Allow more time with --for or longer runs with --time-limit, or request other faults.`
   );
 }
 
-function findUnmetFault(
+function listUnmetFaults(
   owed: readonly OwedFault[],
   { features }: Tally['coverage'],
-): Obligation | undefined {
+): Obligation[] {
   // A feature has the form `kind:shape`, and the shape of a custom fault is its name.
   const effects = Object.keys(features.fault ?? {}).map((feature) => ({
     kind: feature.replace(/^custom:|:.*/s, ''),
     bitten: true,
   }));
-  return findMissingFaults(owed, effects)[0];
+  return findMissingFaults(owed, effects);
 }
 
 function asSentence(text: string): string {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { given } from '../../base/given.ts';
 import { random } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
-import { matchesSignature } from '../../checkers/signature.ts';
+import { isKnown } from '../../checkers/known-failures.ts';
 import type { ClassifiedRun } from './classify-run.ts';
 import { listDeclarations } from './declarations.ts';
 import { drawRequest } from './draw-request.ts';
@@ -12,11 +12,11 @@ import { limitToGuests } from './guest-space.ts';
 import { HUNT_FILES, HUNT_FORMAT, type HuntProgress, type HuntResult } from './hunt-result.ts';
 import { countUseful } from './hunt-tally.ts';
 import { addRecipes } from './add-recipes.ts';
-import { conclude } from './hunt-verdict.ts';
+import { conclude, UNFINISHED } from './hunt-verdict.ts';
 import { listSkippedFaults, surveySystem } from './search-space.ts';
 import { makePlan } from '../../runner/plan/make-plan.ts';
 import type { PlanContext } from '../../runner/plan/plan-context.ts';
-import type { PlanRequest } from '../../runner/plan/plan-request.ts';
+import { type PlanRequest, separateExclusions } from '../../runner/plan/plan-request.ts';
 import type { Shard } from '../../runner/setup/shard.ts';
 import { prepareTest } from '../../extensions/extensions.ts';
 import { BestEffort } from '../../runner/run/best-effort.ts';
@@ -71,7 +71,7 @@ const SHARING_NOTE =
 /** Returns the result so far if the hunt is stopped. Throws a `UserError` if the flags allow no run. */
 export async function hunt(options: HuntOptions, host: HuntHost): Promise<HuntResult> {
   const { store, shard, known, seed = freshSeed() } = options;
-  const request = { ...options.request, ...given({ caseShard: shard }) };
+  const request = { ...separateExclusions(options.request), ...given({ caseShard: shard }) };
   checkStoreWritable(store);
   const setup = await prepareTest(request);
   const {
@@ -131,18 +131,21 @@ export async function hunt(options: HuntOptions, host: HuntHost): Promise<HuntRe
     drawFailure: host.drawFailure,
   });
   const snapshot = (finished = false): HuntResult => {
-    const conclusion = conclude({
-      ...loop.tally,
-      coverage: {
-        ...loop.tally.coverage,
-        skipped,
-        needsFaults,
-        namedFaults,
-        declared,
-        ...(unsupportedFaults.length > 0 && { unsupportedFaults }),
-        ...(space.test && { minRuns: MIN_TEST_RUNS }),
+    const conclusion = conclude(
+      {
+        ...loop.tally,
+        coverage: {
+          ...loop.tally.coverage,
+          skipped,
+          needsFaults,
+          namedFaults,
+          declared,
+          ...(unsupportedFaults.length > 0 && { unsupportedFaults }),
+          ...(space.test && { minRuns: MIN_TEST_RUNS }),
+        },
       },
-    });
+      finished ? undefined : UNFINISHED,
+    );
     const { groups, runs } = conclusion;
     const isMostlyWasted = runs.wasted > countUseful(runs);
     return {
@@ -160,7 +163,7 @@ export async function hunt(options: HuntOptions, host: HuntHost): Promise<HuntRe
       ...conclusion,
       ...addRecipes(groups, loop.diagnosis?.result, finished),
       knownNotSeen: [...known].filter(
-        (signature) => !groups.some((group) => matchesSignature(signature, group.signature)),
+        (signature) => !groups.some((group) => isKnown(group.signature, [signature])),
       ),
       files,
       notes: [

@@ -3,7 +3,7 @@ import { UserError } from '../../base/user-error.ts';
 import { mergeDiagnoses } from './add-recipes.ts';
 import type { HuntResult } from './hunt-result.ts';
 import { addTallies, EMPTY_TALLY } from './hunt-tally.ts';
-import { conclude } from './hunt-verdict.ts';
+import { conclude, UNFINISHED } from './hunt-verdict.ts';
 
 /**
  * Merges at least one result. `problems` describes the files that hold none. Throws a `UserError` if the results are
@@ -36,7 +36,8 @@ export function mergeHunts(
       : []),
     ...problems,
   ];
-  const gap = gaps.length > 0 ? 'Not every shard has a result.' : undefined;
+  const finished = results.every((each) => each.finished);
+  const gap = gaps.length > 0 ? 'Not every shard has a result.' : finished ? undefined : UNFINISHED;
   const diagnoses = results.flatMap(({ diagnosis }) => diagnosis ?? []);
   const max = (field: 'budgetMs' | 'durationMs'): number =>
     Math.max(...results.map((each) => each[field]));
@@ -46,7 +47,7 @@ export function mergeHunts(
     ...(diagnoses.length > 0 && { diagnosis: mergeDiagnoses(diagnoses) }),
     budgetMs: max('budgetMs'),
     durationMs: max('durationMs'),
-    finished: results.every(({ finished }) => finished),
+    finished,
     interrupted: results.some(({ interrupted }) => interrupted),
     knownNotSeen: first.knownNotSeen.filter((signature) =>
       results.every(({ knownNotSeen }) => knownNotSeen.includes(signature)),

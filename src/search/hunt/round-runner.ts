@@ -164,7 +164,8 @@ async function runTogether(
     return fuzzRun(
       { ...(i === 0 ? setup : withFaults(setup, faults)), open },
       options.seed,
-      { ...options, directory, logPatterns, shared },
+      // Only the first run could tell whether a crash is known, so a shared round ends at any crash.
+      { ...options, directory, logPatterns, shared, knownSignatures: undefined },
       {},
     )
       .catch(toError)

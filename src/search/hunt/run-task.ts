@@ -225,6 +225,7 @@ function toOptions(task: RunTask, abort: AbortSignal): FuzzRunOptions {
     check: { ...task.settings.check, timeLimitS: task.settings.check.timeLimitS ?? CHECK_LIMIT_S },
     store: task.dir,
     earlierSteps: task.earlierSteps,
+    knownSignatures: task.known,
     keep: 'never',
     // The hunt as a whole must have updates and effective faults, but not each of its runs.
     allowMissingFaults: true,

@@ -135,7 +135,12 @@ export async function surveySystem(setup: TestSetup, budgetMs?: number): Promise
       maintenance: listMaintenance(context),
     },
     skipped: [...new Map(skipped.map((entry) => [JSON.stringify(entry), entry])).values()],
-    unsupportedFaults: wantsPartitions ? oweUnsupportedPartition(context) : [],
+    unsupportedFaults: [
+      ...(wantsPartitions ? oweUnsupportedPartition(context) : []),
+      ...(plain.owedFaults ?? []).filter(
+        ({ kind, unsupported }) => kind === 'power' && unsupported,
+      ),
+    ],
   };
 }
 

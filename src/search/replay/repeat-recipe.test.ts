@@ -7,7 +7,8 @@ test.each([
   ['too few passes', { valid: 'unknown', reason: 'time' }, false, 'unknown'],
   ['an excused crash', { valid: 'unknown', detail: { crashes: 1 } }, true, 'unknown'],
   ['an invalid run', { valid: false }, true, false],
+  ['a known failure', { valid: false, known: ['crash'] }, true, true],
 ])('the verdict of a repetition with %s', (_, verdict, hasEnoughPasses, valid) => {
-  const runs = [{ verdict }, { verdict: { valid: true } }] as FuzzResult[];
+  const runs = [{ verdict, results: verdict }, { verdict: { valid: true } }] as FuzzResult[];
   expect(decideRepetition(runs, hasEnoughPasses)).toBe(valid);
 });

@@ -16,7 +16,7 @@ export interface RepeatOptions extends RecordOptions {
 }
 
 export interface Repetition {
-  /** It is false after any invalid run. It is true only if `tries` runs passed and no run had an excused crash. */
+  /** It is false after any invalid run that `--known` does not accept. It is true only if `tries` runs passed or the symptom is known, and no run had an excused crash. */
   readonly valid: Verdict['valid'];
   /** The number of conclusive runs without the recipe's symptom. They may have had other anomalies. */
   readonly passes: number;
@@ -54,7 +54,7 @@ export async function repeatRecipe(
   if (runs.length === 0) options.interrupt.throwIfAborted();
   const { passes, failures } = sample;
   return {
-    valid: decideRepetition(runs, passes === tries),
+    valid: decideRepetition(runs, passes === tries || failures > 0),
     passes,
     hasSymptom: failures > 0,
     runs,
@@ -63,10 +63,10 @@ export async function repeatRecipe(
 
 export function decideRepetition(
   runs: readonly FuzzResult[],
-  hasEnoughPasses: boolean,
+  isComplete: boolean,
 ): Verdict['valid'] {
-  if (listInvalid(runs).length > 0) return false;
-  return (hasEnoughPasses && !runs.some(({ verdict }) => hasExcusedCrash(verdict))) || 'unknown';
+  if (listInvalid(runs).some(({ results }) => results.known === undefined)) return false;
+  return (isComplete && !runs.some(({ verdict }) => hasExcusedCrash(verdict))) || 'unknown';
 }
 
 export function listInvalid(runs: readonly FuzzResult[]): FuzzResult[] {

@@ -203,3 +203,10 @@ test('adaptive faults get their recorded times, and those that never started are
     faults: [{ id: 1, atNs: 40, forNs: 20 }],
   });
 });
+
+test('timed faults get their recorded times only if one of them waited for the system', () => {
+  const plan = { faults: [{ id: 1, atNs: 100, forNs: 90 }], final: {} };
+  const record = (held?: true) =>
+    withRecordedFaults(plan as never, [{ time: 400, value: { id: 1, held } }] as never).faults;
+  expect([record(), record(true)]).toEqual([plan.faults, [{ id: 1, atNs: 400, forNs: 90 }]]);
+});

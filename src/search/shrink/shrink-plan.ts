@@ -7,7 +7,7 @@ import { given } from '../../base/given.ts';
 import { reductions } from '../../base/reductions.ts';
 import type { NodeName } from '../../base/operation.ts';
 import type { PlannedOperation } from '../../runner/clients/pacers.ts';
-import { type Fault, findEpisodesNs, hasHandovers } from '../../nemesis/fault.ts';
+import type { Fault } from '../../nemesis/fault.ts';
 import type { HistoryEvent, NemesisEvent } from '../../history/event.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import {
@@ -31,7 +31,7 @@ export interface ShrinkPlanOptions {
 }
 
 /**
- * Gives the faults of an adaptive plan, or of one with handovers or episodes, the times at which they occurred. They would otherwise
+ * Gives the faults of an adaptive plan, or of one whose faults wait for the system, the times at which they occurred. They would otherwise
  * move whenever operations are removed.
  */
 export function withRecordedFaults(plan: Plan, nemesis: readonly NemesisEvent[]): Plan {
@@ -42,10 +42,13 @@ export function withRecordedFaults(plan: Plan, nemesis: readonly NemesisEvent[])
     minOps: ___,
     omittedActions: ____,
     omittedPhases: _____,
+    outageLimitMs: ______,
     ...rest
   } = withRecordedTour(plan, nemesis);
   const isAdaptive = adaptive !== undefined && plan.sim === undefined;
-  const waits = hasHandovers(plan.faults) || findEpisodesNs(plan.faults) !== undefined;
+  const waits =
+    plan.faults.some((each) => each.handover ?? each.episode ?? each.failoverLimitNs) ||
+    nemesis.some(({ value }) => value['held'] === true);
   if (!isAdaptive && !waits) return plan;
   const faults = plan.faults.flatMap((fault): Fault[] => {
     const { id, kind, shape, params, forNs, messageTypes } = fault;

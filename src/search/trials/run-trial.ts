@@ -11,7 +11,10 @@ export interface Trial extends Expectation {
   readonly settings: Pick<FuzzRunOptions, 'stopOnViolation' | 'logPatterns' | 'trace'>;
 }
 
-export type RecordOptions = Pick<FuzzRunOptions, 'store' | 'interrupt' | 'abort' | 'draw' | 'page'>;
+export type RecordOptions = Pick<
+  FuzzRunOptions,
+  'store' | 'interrupt' | 'abort' | 'draw' | 'page' | 'knownSignatures'
+>;
 
 const CHECK_LIMIT_S = 60;
 
@@ -25,6 +28,8 @@ export async function recordTrial(
   const settings = {
     ...options,
     ...trial.settings,
+    // A run that ended at a known failure would lack the rest of its test.
+    ...(options.knownSignatures?.length && { stopOnViolation: false }),
     plan,
     keep: 'never',
     allowMissingFaults: true,

@@ -4,7 +4,7 @@ import { type FaultState, isCrashed } from '../fault-state.ts';
 import { awaitRestart, type RestartWait } from './await-restart.ts';
 import type { Condition, ConditionContext, End } from './condition.ts';
 import type { Reactions } from './reactions.ts';
-import { whenTakenOver } from './takeover.ts';
+import { whenFailedOver, whenTakenOver } from './takeover.ts';
 
 /** A handover continues for this long after a crash, so that the last messages of the node arrive. */
 const IN_FLIGHT_NS = 40e6;
@@ -18,6 +18,7 @@ export function createEndConditions(
   { heal, handOver }: Record<'heal' | 'handOver', End>,
 ): Condition[] {
   const { adaptive, handover, afterWrites } = entry.fault;
+  if (entry.fault.failoverLimitNs !== undefined) return [whenFailedOver(entry, run, heal)];
   const conditions = [whenElapsed(entry, run, heal)];
   if (afterWrites !== undefined) conditions.push(whenCrashed(entry, run, () => handOver('crash')));
   if (handover?.maxNs !== undefined)

@@ -1,8 +1,8 @@
-/** The conditions that are met when the nodes that a handover has left connected have taken over. */
+/** The conditions that are met when the nodes that a fault has spared have taken over. */
 import type { HistoryEvent } from '../../../history/event.ts';
 import type { FaultReport, Handover } from '../../../nemesis/fault.ts';
 import type { FaultState } from '../fault-state.ts';
-import type { Begin, Condition, ConditionContext } from './condition.ts';
+import type { Begin, Condition, ConditionContext, End } from './condition.ts';
 
 /** A handover continues for this long after its last update, so that reads of it reach the nodes that are cut off. */
 const LAST_READS_NS = 3e6;
@@ -51,6 +51,23 @@ export function whenTakenOver(
       if (access === 'update') updates += 1;
       else hasRead = true;
       check(run.nowNs() - (entry.startNs as number));
+    },
+  };
+}
+
+/** Returns the end condition of a fault that tests the failover. Reads do not count, because leases may outlast a leader. */
+export function whenFailedOver(entry: FaultState, run: ConditionContext, heal: End): Condition {
+  const invoked = new Set<HistoryEvent['process']>();
+  return {
+    arm() {
+      const { cutShort, error, fault } = entry;
+      if (cutShort !== undefined || error !== undefined) heal(cutShort ?? 'stop');
+      else run.at(run.nowNs() + (fault.failoverLimitNs as number), () => heal('limit'));
+    },
+    observe({ type, process, node = '' }, access) {
+      if (type === 'invoke') invoked.add(process);
+      if (access === 'update' && invoked.has(process) && !entry.nodes.includes(node))
+        run.at(run.nowNs(), () => heal('takeover'));
     },
   };
 }
