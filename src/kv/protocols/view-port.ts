@@ -30,7 +30,13 @@ export function createPort<C extends DataPath>(
   return {
     ...(log.isEnabled && { log }),
     ...(sweeps?.isEnabled(core) === true && {
-      sweeps: { isDue: (ageUs) => sweeps.isDue(core, ageUs), hold: () => sweeps.hold(core) },
+      sweeps: {
+        isDue: (ageUs) => sweeps.isDue(core, ageUs),
+        hold() {
+          // D-3: an heir must not report that it has drained, because installing its view would release the updates.
+          if (core.recovery === undefined) sweeps.hold(core);
+        },
+      },
     }),
     view(view) {
       const { self, recovery, config } = core;

@@ -4,6 +4,7 @@ import { TEST_SEED, cases } from '../../../base/cases.case.ts';
 import { random } from '../../../base/random.ts';
 import { craq } from '../craq/craq.ts';
 import { hermes } from '../hermes/hermes.ts';
+import type { Core } from '../hermes/state.ts';
 import { sweepView } from '../next-view.ts';
 import type { Protocol } from '../protocol.ts';
 import { Cluster, type Flight, toWrite } from './cluster.case.ts';
@@ -243,4 +244,17 @@ test.for([0, 1, 2])('heirs ignore the log of node %i if it predates a sweep', (v
   cluster.deliver();
   for (const id of [0, 1, 2]) expect(cluster.dump(id)).toEqual({ rewritten: 'new' });
   expect(cluster.events.flat()).not.toContain('log-conflicts');
+});
+
+test('an heir that has drained for a sweep issues no update in that view', () => {
+  const cluster = new Cluster(hermes);
+  const hold = () => cluster.step(0, { kind: 'admin', id: 0, command: { f: 'hold' } });
+  const hasDrained = () => (cluster.core(0) as Core).hold === 'drained';
+  restartAll(cluster, () => {});
+  hold();
+  expect(hasDrained()).toBe(false);
+  cluster.deliver();
+  hold();
+  expect(hasDrained()).toBe(true);
+  expect(cluster.write(0, 'k', 'new')).toBeUndefined();
 });
