@@ -9,7 +9,7 @@ import type { NodeId, NodeName, NodeStatus, Op, Outcome } from '../../base/opera
 import { random, type Random } from '../../base/random.ts';
 import { fromKeys } from '../../base/from-keys.ts';
 import { decodeValue, encodeKey, type ValueEncoding } from '../codec/translate.ts';
-import { FaultEngine } from '../../nemesis/engine.ts';
+import { FaultEngine, rejectionReport } from '../../nemesis/engine.ts';
 import {
   FAULT_KINDS,
   type Fault,
@@ -278,7 +278,10 @@ export class SimSystem implements System {
   }
 
   inject(fault: Fault, done: (report: FaultReport) => void): void {
-    this.#defer(() => runWork(this.#faults.inject(fault), done, fail));
+    const support = this.capabilities[fault.kind];
+    // A power loss would kill its nodes before it finds that they have no files.
+    if (support !== true) this.#defer(() => done(rejectionReport(fault, support)));
+    else this.#defer(() => runWork(this.#faults.inject(fault), done, fail));
   }
 
   undo(id: number, done: (report: FaultReport) => void): void {
