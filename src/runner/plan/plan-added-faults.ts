@@ -4,6 +4,7 @@ import type { NodeName } from '../../base/operation.ts';
 import { findFaultCaveat, KILL_THEN_POWER } from '../../nemesis/kinds.ts';
 import { allowsShape, type FaultChoice, parseNemesis } from '../../nemesis/nemesis.ts';
 import type { ScriptOptions } from '../../nemesis/schedules/episode-options.ts';
+import { isExcluded } from '../../nemesis/support.ts';
 import type { FaultSet } from './fault-set.ts';
 import {
   declaresDurability,
@@ -53,9 +54,11 @@ export function mayDamageInOutage(
   nodes: readonly NodeName[],
 ): boolean {
   const { subject, capabilities, services } = context;
+  const damage = { kind: 'corrupt', shape: 'stale' } as const;
   return (
     subject.target.detectsCorruption === true &&
-    (hasDefaults || allowsShape(usable, { kind: 'corrupt', shape: 'stale' })) &&
+    (hasDefaults || allowsShape(usable, damage)) &&
+    !isExcluded(capabilities, damage) &&
     allowsShape(usable, { kind: 'kill', shape: 'all' }) &&
     capabilities.corrupt === true &&
     declaresDurability(mode, context) &&
