@@ -61,10 +61,10 @@ const OTHER_FLAGS =
   context cpus define docker-host expect failover for group guest-file host hosts id image init
   invariant key key-dist known kubernetes listen log-pattern map max-memory-mb max-outage memory
   mix mode model name namespace nemesis nemesis-after nemesis-interval node nodes nodes-file
-  older-than op-timeout-ms option panic-pattern password path peer-listen peers pipeline profile
-  protocol rate reads regions request-file rmws runtime secret-file seed seeds selector set
-  setup shard spare ssh-private-key store suite-timeout target template test time time-scale
-  tls-key upgrade-to username value-size warm-up workload writes ycsb`.split(/\s+/);
+  older-than op-timeout-ms option panic-pattern password password-file path peer-listen peers
+  pipeline profile protocol rate reads regions request-file rmws runtime secret-file seed seeds
+  selector set setup shard spare ssh-private-key store suite-timeout target template test time
+  time-scale tls-key upgrade-to username value-size warm-up workload writes ycsb`.split(/\s+/);
 const OTHER_ARGUMENTS = `history kind node run shell test word
   agent-image:name findings:name merge:file runs:add:file`.split(/\s+/);
 

@@ -24,7 +24,8 @@ async function agent(address: string): Promise<void> {
     socket.on('error', (error: NodeJS.ErrnoException) => (code = String(error.code)));
     socket.on('close', () => report({ type: 'closed', text: `${text}: ${code}` }));
   };
-  const udp = createSocket('udp4');
+  // The default buffer holds fewer datagrams than a test sends, so a descheduled receiver would lose some.
+  const udp = createSocket({ type: 'udp4', recvBufferSize: 1 << 20 });
   udp.on('message', (text) => report({ type: 'datagram', text: text.toString() }));
   await new Promise<void>((resolve) => udp.bind(LAB_PORT, address, resolve));
   const tcp = createServer((socket) =>

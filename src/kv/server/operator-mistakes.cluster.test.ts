@@ -105,7 +105,7 @@ describe.each(selectVariants(PROTOCOLS, (name) => name === 'raft'))('%s', (proto
     expect(errors[0]).toMatch(/n3 knows n1 with another data directory.*\n.*new --cluster name/);
     expect([...replies]).not.toContain('nil');
     // A service manager would restart it. Its directory was emptied again unless it has met the other duplicate.
-    const flags = readdirSync(n1.data).length === 0 ? ['--bootstrap'] : [];
+    const flags = readdirSync(n1.data).every((name) => name === '.lock') ? ['--bootstrap'] : [];
     expect(await expectRefusal(n1, ...flags)).toMatch('n3 knows n1 with another data directory');
     expect(n3.stderr()).toMatch(/"remote":"127.0.0.1:\d+","reason":"n1 has another data directory/);
   });
