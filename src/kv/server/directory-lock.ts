@@ -14,6 +14,11 @@ import { INCARNATION_FILE, PID_FILE } from './identity.ts';
 /** This file stays empty. It is never removed, because a process could still lock the removed file. */
 const LOCK_FILE = '.lock';
 const SQLITE_BUSY = 5;
+/** The remedies for the other result codes of SQLite, whose own messages speak of a database. */
+const REMEDIES: Readonly<Record<number, string>> = {
+  14: 'Choose a directory whose absolute path this user can access, and that is shorter than 500 bytes.',
+  26: 'That file must be empty. Remove it while no replica uses the directory.',
+};
 
 /**
  * Takes the kernel's lock. Node has no call for that, but SQLite locks its database with `fcntl`.
@@ -25,17 +30,20 @@ export function lockInKernel(dir: string, owner?: number): Disposable {
   const fd = openSync(path, constants.O_CREAT | constants.O_NOFOLLOW, 0o600);
   if (owner !== undefined) fchownSync(fd, owner, owner);
   closeSync(fd);
-  const database = new DatabaseSync(`${pathToFileURL(path).href}?mode=rw`);
+  let database: DatabaseSync | undefined;
   try {
+    database = new DatabaseSync(`${pathToFileURL(path).href}?mode=rw`);
     database.exec('PRAGMA journal_mode = MEMORY; BEGIN EXCLUSIVE');
     return database;
   } catch (error) {
-    database.close();
-    if ((error as { errcode?: number }).errcode === SQLITE_BUSY)
-      throw inUseError(dir, 'another process');
+    database?.close();
+    const { errcode = 0, message } = error as Error & { errcode?: number };
+    // SQLite also reports ENOLCK as busy.
+    if (errcode === SQLITE_BUSY)
+      throw inUseError(dir, 'another process, or its file system has no working locks');
     throw new UserError(
-      `cannot lock ${path}: ${(error as Error).message}`,
-      'Choose a directory on a file system that supports locks.',
+      `cannot lock ${path}: ${message}`,
+      REMEDIES[errcode] ?? 'Choose a directory on a file system that supports locks.',
     );
   }
 }

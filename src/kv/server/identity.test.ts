@@ -117,6 +117,18 @@ describe('the directory lock', () => {
     )();
   });
 
+  test('names the remedy if it cannot be taken', async () => {
+    const deep = join(dir, ...Array.from({ length: 3 }, () => 'a'.repeat(200)));
+    await createDataDirectory(deep);
+    await expect(lockDirectory(deep)).rejects.toMatchObject({
+      hint: expect.stringContaining('shorter than'),
+    });
+    await writeFile(join(dir, '.lock'), 'damaged');
+    await expect(lockDirectory(dir)).rejects.toMatchObject({
+      hint: expect.stringContaining('must be empty'),
+    });
+  });
+
   test('is respected while its process is alive', async () => {
     const stat = await readFile(`/proc/${process.ppid}/stat`, 'utf8').catch(() => undefined);
     const start = stat?.slice(stat.lastIndexOf(')') + 2).split(' ')[19] ?? 'unknown';
