@@ -77,6 +77,7 @@ describe.each(['hermes', 'craq'])('%s', (protocol) => {
     expect(node.stderr()).toContain('the data is only in memory');
     await node.restart();
     await eventually(async () => (await status(node)).state === 'lost');
+    await eventually(async () => node.stderr().includes('restart them all without'), node.stderr);
   }, 60_000);
 
   test('says how to recover a log that durable=false keeps from being used (nightly)', async () => {

@@ -79,7 +79,8 @@ function describeOutage({ cause, nodes, view, log }: Outage): string {
 }
 
 function describeRemedy(log: Outage['log']): string {
-  if (log === undefined) return 'start a new cluster, because the data was only in memory.';
+  if (log === undefined)
+    return 'start a new cluster, because durable=false keeps the data only in memory. If the replicas last served without that option, their logs still hold the data: restart them all without it instead.';
   const own =
     log.condition === 'intact' && log.epoch > 0
       ? `This one was last complete in epoch ${log.epoch}.`
