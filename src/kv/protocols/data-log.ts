@@ -189,6 +189,11 @@ const OWNER = 2;
 const ENTRIES = 3;
 const ENTRIES_WITH_STATUS = 4;
 
+/** Reports whether an encoded record holds entries. */
+export function isEntriesRecord([tag]: Uint8Array): boolean {
+  return tag === ENTRIES || tag === ENTRIES_WITH_STATUS;
+}
+
 /** Extends the records of a membership service, which keep their format, with those of the data path. */
 export function withDataRecords<R>(others: RecordCodec<R>): RecordCodec<R | DataRecord> {
   return {

@@ -1,5 +1,6 @@
 /** Rolls back or removes the directories of real replicas of Hermes and CRAQ. */
-import { cpSync, renameSync, rmSync } from 'node:fs';
+import { cpSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { selectVariants } from '../../base/cases.case.ts';
 import {
@@ -76,6 +77,11 @@ describe.each(selectVariants(['hermes', 'craq']))('%s', { timeout: 90_000 }, (pr
     await startAll(cluster.nodes);
     await expectLog(n1, 'n2, n3 lost their votes');
     expect(n1.stderr()).toMatch(/--force-new-cluster.*last complete in epoch \d/);
+
+    // A replica that has run on an empty directory would start an empty cluster.
+    await stopAll(cluster.nodes, 'SIGKILL');
+    const empty = await runToEnd([...others[0].args, '--force-new-cluster', '--cluster', 'second']);
+    expect(empty.stderr).toContain('has none');
     await forceRecovery(n1, others);
     await expectAll(cluster.nodes, 'kept');
 
@@ -85,6 +91,27 @@ describe.each(selectVariants(['hermes', 'craq']))('%s', { timeout: 90_000 }, (pr
     expect(again.stderr).toContain('omit --force-new-cluster');
     await n1.restart(['--cluster', 'second']);
     await expectAll([n1], 'kept');
+  });
+
+  test('says how to continue after a forced recovery has failed (nightly)', async () => {
+    await using cluster = await start();
+    const [n1, n2, n3] = cluster.nodes as Three;
+    const run = async (...flags: string[]) => (await runToEnd([...n1.args, ...flags])).stderr;
+    const forced = ['--force-new-cluster', '--cluster', 'second'];
+    await writeAll(n1, 'kept');
+    await stopAll([n1], 'SIGKILL');
+    const restore = backUp(n1);
+    const identity = readFileSync(join(n1.data, 'incarnation'), 'utf8');
+    writeFileSync(join(n1.data, 'log'), 'damaged', { flag: 'r+' });
+    expect(await run(...forced)).toContain('force the recovery from another');
+    expect(readFileSync(join(n1.data, 'incarnation'), 'utf8')).toBe(identity);
+    restore();
+
+    expect(await run(...forced, '--listen', `127.0.0.1:${n2.port}`)).toContain('already in use');
+    expect(await run()).toContain('Repeat that start');
+    expect(await run('--force-new-cluster')).toContain('needs a new cluster name');
+    await forceRecovery(n1, [n2, n3]);
+    await expectAll(cluster.nodes, 'kept');
   });
 
   test('keeps the log of a member that returns after a recovery without it (nightly)', async () => {

@@ -229,7 +229,7 @@ async function writeGroup(
 }
 
 /** Creates a missing log with an empty group, so that the first group of a file is never an appended one. */
-async function checkLogFile(dir: string): Promise<{ content: LogContent; bytes: number }> {
+export async function checkLogFile(dir: string): Promise<{ content: LogContent; bytes: number }> {
   const path = join(dir, LOG);
   const { size } = await stat(path).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return { size: 0 };

@@ -57,6 +57,8 @@ const DEFAULTS = { protocol: 'hermes', format: 1 };
 /** The incarnation of a first boot. Until its first record is durable, the file holds `UNFINISHED_BOOT` instead. */
 export const FIRST_INCARNATION = 1;
 const UNFINISHED_BOOT = 0;
+/** Follows the name of the old cluster during a forced recovery. See `forced-recovery.ts`. */
+export const UNFINISHED_RECOVERY = '(unfinished--force-new-cluster)';
 
 /**
  * Stores and returns the incarnation number for this boot. The first boot is marked as unfinished until the caller
@@ -70,6 +72,11 @@ export async function nextIncarnation(
   wallMs: number,
 ): Promise<number> {
   const stored = await readIdentity(dir, owner);
+  if (stored?.cluster.endsWith(UNFINISHED_RECOVERY) === true)
+    throw new UserError(
+      `a start with --force-new-cluster has failed in ${dir}, which keeps its data but no longer belongs to a cluster`,
+      'Repeat that start. To rejoin a running cluster instead, move the directory away, and start with an empty one.',
+    );
   if (stored !== undefined && stored.cluster !== owner.cluster)
     throw new UserError(
       `${dir} belongs to the cluster "${stored.cluster}", not to "${owner.cluster}"`,
