@@ -30,7 +30,7 @@ import { withoutMalformedCompletions } from './malformed-completions.ts';
 import { checkInEitherScope } from './model-scope.ts';
 import { checkProperty } from './properties/check-property.ts';
 import { findProperty } from './properties/properties.ts';
-import { unknownVerdict } from './undecided.ts';
+import { findUndecided, toRemainder, unknownVerdict } from './undecided.ts';
 import type { Invalid, VerdictBase, Unknown, Valid, Verdict } from './verdict.ts';
 import { checkAssertions } from './assertions/check-assertions.ts';
 import { checkAsserts } from './assertions/check-asserts.ts';
@@ -214,10 +214,12 @@ export function joinVerdicts(verdicts: readonly Verdict[]): Verdict {
     ...joinProperties(verdicts),
   };
   const invalidVerdicts = verdicts.filter((v): v is Invalid => v.valid === false);
-  if (invalidVerdicts.length > 0)
-    return { ...summary, valid: false, anomalies: invalidVerdicts.flatMap((v) => v.anomalies) };
+  const remainder = toRemainder(verdicts.map(findUndecided).find(Boolean));
+  const anomalies = invalidVerdicts.flatMap((v) => v.anomalies);
+  if (invalidVerdicts.length > 0) return { ...summary, valid: false, anomalies, ...remainder };
   const firstUnknown = verdicts.find((v): v is Unknown => v.valid === 'unknown');
-  if (firstUnknown !== undefined) return { ...firstUnknown, ...summary };
+  if (firstUnknown !== undefined)
+    return { ...firstUnknown, ...summary, ...(!findUndecided(firstUnknown) && remainder) };
   const { onlyProperties: _, ...rest } = first;
   return { ...rest, ...summary, ...joinSelfChecks(verdicts as readonly Valid[]) };
 }

@@ -6,7 +6,7 @@ import { count, plural } from '../base/format.ts';
 import type { AlgorithmUsed, KeyResult } from './linearizability/check-key.ts';
 import type { Power } from './linearizability/self-check.ts';
 import { MAX_IGNORED_READS } from './interpretation.ts';
-import type { Undecided } from './undecided.ts';
+import { toRemainder, type Undecided } from './undecided.ts';
 import type { Anomaly, Verdict } from './verdict.ts';
 
 export interface KeySummary extends Power {
@@ -70,7 +70,8 @@ export function buildVerdict(sum: KeySummary, context: VerdictContext): Verdict 
   const { operations, keys, anomalies, undecided, planted, found } = sum;
   const began = sum.beganEmpty && { beganEmpty: true as const };
   const common = { checker: describeAlgorithms(sum, context.sampled), operations, keys, ...began };
-  if (anomalies.length > 0) return { valid: false, ...common, anomalies };
+  if (anomalies.length > 0)
+    return { valid: false, ...common, anomalies, ...toRemainder(undecided[0]) };
   const first = undecided[0] ?? context.unknownReason;
   if (first !== undefined) {
     const { key, reason, why, detail } = first;

@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest';
-import { findKnownFailures } from './known-failures.ts';
+import { checkHistory, joinVerdicts } from './check.ts';
+import { parseTestHistory } from './history.case.ts';
+import { findKnownFailures, listSignatures, revealUnknown } from './known-failures.ts';
+import { unknownVerdict } from './undecided.ts';
 import type { Verdict } from './verdict.ts';
 
 function transactional(...types: string[]): Verdict {
@@ -27,4 +30,40 @@ test('a known anomaly of a transactional run does not hide that of another check
 test('a run that may have tested nothing is never known', () => {
   for (const reason of ['no-response', 'nothing-to-check'])
     expect(findKnownFailures({ valid: 'unknown', reason } as Verdict, [reason])).toBeUndefined();
+});
+
+const PHANTOM = [
+  '0 invoke write key=1 4',
+  '0 ok write key=1 4',
+  '1 invoke read key=1',
+  '1 ok read key=1 5',
+];
+
+test('a known anomaly of one key does not hide that another key was never decided', () => {
+  const writes = Array.from({ length: 5 }, (_, i) => `${i + 2} invoke write key=2 ${i}`);
+  const reads = [1, 2, 1].flatMap((value) => ['1 invoke read key=2', `1 ok read key=2 ${value}`]);
+  const history = parseTestHistory([...PHANTOM, ...writes, ...reads].join('\n'));
+  const reveal = (steps: number): Verdict =>
+    revealUnknown(checkHistory(history, { algorithm: 'wgl', limits: { steps } }), [
+      'nonlinearizable',
+    ]);
+  expect(reveal(20)).toMatchObject({ valid: 'unknown', reason: 'budget' });
+  expect(reveal(1e7)).toMatchObject({ valid: false });
+});
+
+test('a known anomaly does not hide that another checker has crashed', () => {
+  const invalid = checkHistory(parseTestHistory(PHANTOM.join('\n')));
+  const joined = joinVerdicts([invalid, unknownVerdict('crashed-check', 'It threw.')]);
+  expect(joined.valid).toBe(false);
+  expect(revealUnknown(joinVerdicts([joined]), ['nonlinearizable'])).toMatchObject({
+    valid: 'unknown',
+    reason: 'crashed-check',
+  });
+});
+
+test('the signature of an anomaly without a form does not accept a lost write', () => {
+  const known = listSignatures(checkHistory(parseTestHistory(PHANTOM.join('\n'))));
+  const anomalies = [{ type: 'nonlinearizable', form: 'lost write', why: '', operations: [] }];
+  expect(known).toHaveLength(1);
+  expect(findKnownFailures({ valid: false, anomalies }, known)).toBeUndefined();
 });

@@ -146,7 +146,7 @@ class LinearizabilityCheck {
       (this.#model.partition !== undefined || request.independent !== true)
         ? partitionHistory(history.events, this.#model)
         : callsByKey(history.events);
-    this.#crashesNs = listTotalCrashes(history.nemesis);
+    this.#crashesNs = listTotalCrashes(history);
     this.#prefetcher = new Prefetcher(history.events);
     this.#countsReads = request.nilRead === 'any' && this.#parts.some((part) => part.hasNilRead);
     this.#sum = emptySummary(0, this.#parts.length);

@@ -7,7 +7,9 @@ const DETAIL_MARK = ' @ ';
 
 /** Returns one line, such as `lost-event: during a watch`. */
 export function getSignature({ type, form }: Pick<Anomaly, 'type' | 'form'>): string {
-  return form === undefined || form === '' ? type : `${type}: ${form}`;
+  if (form !== undefined && form !== '') return `${type}: ${form}`;
+  // The bare type covers every form, so a user who pasted it would also accept lost writes.
+  return type === 'nonlinearizable' ? `${type}: unclassified` : type;
 }
 
 /**

@@ -50,7 +50,7 @@ test('writes one escaped test case per run, with invalid as a failure and unknow
         <testcase classname="hermes.rmw" name="seed 1" time="1.500"/>
         <testcase classname="hermes.rmw" name="seed 2" time="1.500">
           <failure type="nonlinearizable" message="key 3: no order of its operations explains what clients saw">nonlinearizable (key 3): read &lt;4&gt; &amp; &quot;5&quot; 
-    signature: nonlinearizable
+    signature: nonlinearizable: unclassified
     repeat: hermes fuzz --seed 2</failure>
         </testcase>
         <testcase classname="hermes.rmw" name="seed 3" time="1.500">

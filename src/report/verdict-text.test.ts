@@ -132,7 +132,7 @@ describe('a failure', () => {
         All of it.
 
         and          1 more anomaly (--json lists them all)
-        signature    nonlinearizable
+        signature    nonlinearizable: unclassified
         help         hermes help linearizable"
     `);
   });

@@ -11,6 +11,7 @@ import { plural } from '../../base/format.ts';
 import { isPath } from '../../base/modules/user-module.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { CheckProgress } from '../linearizable.ts';
+import { findUndecided, toRemainder } from '../undecided.ts';
 import type { Invalid, Unknown } from '../verdict.ts';
 import type { CheckResult, CheckJob } from './check-types.ts';
 import { KeyHelpers } from './key-helpers.ts';
@@ -288,7 +289,8 @@ function terminatedResult(
 ): CheckResult {
   if (invalidVerdict === undefined) return { verdict: { ...verdict, workers }, notes, shown };
   const why = verdict.valid === 'unknown' ? [verdict.why] : [];
-  return { verdict: { ...invalidVerdict, workers }, notes: [...notes, ...why], shown };
+  const partial = { ...invalidVerdict, workers, ...toRemainder(findUndecided(verdict)) };
+  return { verdict: partial, notes: [...notes, ...why], shown };
 }
 
 function unknownResult(

@@ -123,6 +123,7 @@ function allKeysInvalid(): string[] {
 test('skips and counts the remaining keys once there are too many anomalies to explain', async () => {
   const { verdict, notes } = (await inParts('wrong.csv', allKeysInvalid())) as CheckResult;
   expect(verdict).toMatchObject({ valid: false, keys: 400, operations: 400_000 });
+  expect(verdict.remainder).toMatchObject({ why: expect.stringContaining('skipped') });
   const anomalies = verdict.valid === false ? verdict.anomalies : [];
   expect(anomalies[0]?.why).toMatch(/returned 399600/);
   expect(notes).toContain(

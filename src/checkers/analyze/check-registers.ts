@@ -28,6 +28,11 @@ import { mayStartAtZero, observesZero } from './initial-values.ts';
 import { OutcomeTally } from './outcome-tally.ts';
 import { decline } from '../decline.ts';
 
+const SKIPPED_KEYS = {
+  reason: 'memory',
+  why: 'The check skipped some keys, because it had already found too many anomalies.',
+} as const;
+
 export class RegisterCheck implements PartConsumer {
   readonly supports = isRegisterOperation;
   readonly #job: CheckJob;
@@ -74,6 +79,7 @@ export class RegisterCheck implements PartConsumer {
     const [summary, check] = await this.#checkPart(rest, this.#summary !== undefined);
     const verdict = {
       ...buildVerdict(summary, check.context),
+      ...(this.#skippedKeys > 0 && { remainder: SKIPPED_KEYS }),
       checkMs: this.#elapsedMs,
       workers: this.#workers,
     };

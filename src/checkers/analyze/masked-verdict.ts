@@ -22,15 +22,14 @@ export async function restoreMaskedVerdict(
       verdict: { checker, operations, keys, valid: 'unknown', reason: 'skipped-check', why },
     };
   }
-  const { valid, anomalies, reason, why, properties, weakReason, evidence } = JSON.parse(
-    text,
-  ) as VerdictDocument;
+  const stored = JSON.parse(text) as VerdictDocument;
+  const { valid, anomalies, reason, why, properties, weakReason, evidence, remainder } = stored;
   const verdict = {
     checker,
     operations,
     keys,
     valid,
-    ...given({ reason, why, properties }),
+    ...given({ reason, why, properties, remainder }),
     ...(weakReason !== undefined && { weak: true, weakReason }),
     ...(valid === false && { anomalies }),
   };

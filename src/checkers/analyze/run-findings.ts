@@ -6,6 +6,8 @@ import type { RunDirectory } from '../../history/store.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { hasCustomChecks } from '../check-names.ts';
 import { isSkipped } from '../custom-checks.ts';
+import { listSignatures } from '../known-failures.ts';
+import { findUndecided, toRemainder } from '../undecided.ts';
 import type { UnknownReason, Verdict } from '../verdict.ts';
 import { explainWeakness } from '../weak.ts';
 import type { CheckResult } from './check-types.ts';
@@ -59,7 +61,7 @@ export async function addRunFindings(
   if (stored.reason === 'crashed-check' && hasCustomChecks(result.shown.header)) return result;
   const verdict = combine(result.verdict, stored);
   // The findings of the run apply even if `--known` accepts the anomalies of its history.
-  const remainder = given({ remainder: isHistoryNamed ? undefined : findRemainder(stored) });
+  const remainder = isHistoryNamed ? {} : findRemainder(result.verdict, verdict, stored);
   if (verdict === result.verdict)
     return verdict.valid === true ? result : { ...result, verdict: { ...verdict, ...remainder } };
   const outcome = verdict.valid === 'unknown' ? 'unknown' : verdict.valid ? 'weak' : 'invalid';
@@ -73,15 +75,23 @@ export async function addRunFindings(
   return { ...result, verdict: { ...verdict, ...remainder }, notes, shown };
 }
 
-/** A new check may find anomalies in a run that had none. */
-function findRemainder({
-  remainder,
-  reason,
-  why = '',
-  weakReason,
-}: StoredVerdict): Verdict['remainder'] {
-  if (reason !== undefined && !CHECK_REASONS.has(reason)) return { reason, why };
-  return remainder ?? (weakReason === undefined ? undefined : { weakReason });
+/** A new check may find anomalies in a run that had none, and may decide what the run's own check left undecided. */
+function findRemainder(
+  ofHistory: Verdict,
+  combined: Verdict,
+  { reason, why = '', weakReason, remainder }: StoredVerdict,
+): Pick<Verdict, 'remainder'> {
+  if (listSignatures(combined).length === 0) return {};
+  const doubts = [
+    reason && { reason, why },
+    remainder && 'reason' in remainder ? remainder : undefined,
+  ].filter((doubt) => doubt && !CHECK_REASONS.has(doubt.reason));
+  const own = findUndecided(ofHistory);
+  // The run itself has performed the checks that the new one must skip.
+  const undecided = doubts[0] ?? (own?.reason === 'skipped-check' ? undefined : own);
+  if (undecided !== undefined) return toRemainder(undecided);
+  const weakness = remainder && 'weakReason' in remainder ? remainder.weakReason : weakReason;
+  return weakness === undefined ? {} : { remainder: { weakReason: weakness } };
 }
 
 /** The history of a run that was killed may show an anomaly, but it lacks the final checks that a pass needs. */

@@ -110,12 +110,14 @@ test.each([
   expect(anomalies.map(({ form }) => form)).toEqual([expected]);
 });
 
-/** Each step is `NODE OPERATION`, `NODE refuses` for a failed read, or `power` for a crash of all nodes. */
+/** Each step is `NODE OPERATION`, `NODE refuses` for a failed read, `power` for a crash of all nodes, or `kill` for that of one. */
 test.each([
   ['n1 write 1; n1 read null', 'lost write'],
   ['n1 write 1; n1 read null; n1 read 1', 'stale read'],
   ['n1 write 1; n1 read null; n1 write 2; n1 read 2', 'stale read'],
   ['n1 write 1; power; n1 read null; n1 write 2; n1 read 2', 'lost write'],
+  ['n1 write 1; kill; n1 read null; n1 write 2; n1 read 2', 'lost write'],
+  ['n1 write 1; kill; n1 read null; n1 write 2; n2 read 2', 'stale read'],
   ['n1 write 1; power; n2 read null; n1 read 1', 'stale read'],
   ['n1 write 1; n1 read 1; n2 read null', 'stale read'],
   ['n1 write 1; n1 read 1; n2 read null; n1 refuses', 'lost write'],
@@ -132,11 +134,18 @@ test.each([
     node: steps[Number(each.process)]?.[0] ?? '',
   }));
   const nemesis = events
-    .filter(({ node, type }) => node === 'power' && type === 'invoke')
-    .map(({ time }) => ({ f: 'start power', time, value: { shape: 'all' } }) as never);
+    .filter(({ node, type }) => !/^n\d/.test(node) && type === 'invoke')
+    .map(({ time, node }) => {
+      return {
+        f: `start ${node}`,
+        time,
+        value: { shape: node === 'power' ? 'all' : 'one' },
+      } as never;
+    });
   const verdict = checkHistory({
     ...history,
-    events: events.filter(({ node }) => node !== 'power'),
+    header: { ...history.header, nodes: [...new Set(text.match(/n\d/g))] },
+    events: events.filter(({ node }) => /^n\d/.test(node)),
     nemesis,
   });
   expect(verdict.valid === false && verdict.anomalies.map((each) => each.form)).toEqual([form]);

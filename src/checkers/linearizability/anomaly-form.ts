@@ -3,7 +3,7 @@
  * already been verified, so it never affects a verdict.
  */
 import type { Value } from '../../base/operation.ts';
-import type { HistoryEvent, NemesisEvent } from '../../history/event.ts';
+import type { History, HistoryEvent } from '../../history/event.ts';
 import { type Call, isFailed, isOk } from '../calls.ts';
 import type { KeyTask } from './check-key.ts';
 import { type Conflict, isObservation } from './conflict.ts';
@@ -21,9 +21,12 @@ const LOST_UPDATE: Classification = { form: 'lost update' };
 const STALE_READ: Classification = { form: 'stale read' };
 
 /** Returns the times at which a fault crashed all nodes. */
-export function listTotalCrashes(nemesis: readonly NemesisEvent[]): number[] {
+export function listTotalCrashes({ header, nemesis }: History): number[] {
+  // A fault of any shape crashes all nodes of a cluster that has only one.
+  const isSingle = Array.isArray(header['nodes']) && header['nodes'].length === 1;
+  const isTotal = (shape: unknown): boolean => shape === 'all' || isSingle;
   return nemesis
-    .filter(({ f, value }) => /^start (?:kill|power)$/.test(f) && value?.['shape'] === 'all')
+    .filter(({ f, value }) => /^start (?:kill|power)$/.test(f) && isTotal(value?.['shape']))
     .map(({ time }) => time);
 }
 

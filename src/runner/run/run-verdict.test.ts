@@ -322,3 +322,11 @@ test.each([
     { valid, ...(valid === 'unknown' && { detail: { crashes: 1 } }) },
   );
 });
+
+test('a run keeps what its check left undecided beside an anomaly', () => {
+  const remainder = { reason: 'time', why: 'The check reached its limit.' } as const;
+  expect(decideRunVerdict({ ...INVALID, remainder }, quiet, strict)).toMatchObject({
+    valid: false,
+    remainder,
+  });
+});

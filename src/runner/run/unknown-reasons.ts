@@ -2,6 +2,7 @@
 import { count, formatSeconds, joinList } from '../../base/format.ts';
 import { given } from '../../base/given.ts';
 import { isSilence } from '../../base/outcomes.ts';
+import { findUndecided } from '../../checkers/undecided.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
 import { getEffect } from '../../cluster/exits/assess-exit.ts';
 import { reportsPortInUse } from '../../cluster/port-in-use.ts';
@@ -14,7 +15,7 @@ export function isFailedRecovery(verdict: Verdict): boolean {
 }
 
 export function notChecked(run: RunFacts): Doubt | undefined {
-  if (run.checked.valid !== 'unknown') return undefined;
+  if (run.checked.valid !== 'unknown') return findUndecided(run.checked);
   const { reason, why, detail } = run.checked;
   // A checker that lacks the final reads cannot say why they failed.
   const outage = reason === 'not-applicable' ? (notRecovered(run) ?? notServed(run)) : undefined;
