@@ -7,6 +7,7 @@ import { describeCoverage } from '../checkers/steps/trace-text.ts';
 import { formatEffect } from '../nemesis/effect-text.ts';
 import type { FuzzResult } from '../runner/fuzz-types.ts';
 import { describePlacement } from '../cluster/regions/regions.ts';
+import { NOT_SERVED } from '../runner/obligations/owed-service.ts';
 import { formatExitGroup } from '../runner/run/excused-exits.ts';
 import { isSkipped } from '../runner/run/fault-record.ts';
 import type { Results } from '../runner/run/results.ts';
@@ -231,9 +232,14 @@ export function describePowerLoss({
   protocol,
   system,
   onlineViolation,
+  anomalies,
+  why,
+  stall,
 }: Results): string | undefined {
   const loss = faults.find(({ kind, bitten }) => kind === 'power' && bitten);
-  const isEarlier = (loss?.startMs ?? Infinity) < (onlineViolation?.atMs ?? Infinity);
+  const isOutage = (anomalies[0]?.why ?? why)?.startsWith(NOT_SERVED) === true;
+  const outageEndMs = isOutage && stall ? stall.startMs + stall.lengthMs : Infinity;
+  const isEarlier = (loss?.startMs ?? Infinity) < (onlineViolation?.atMs ?? outageEndMs);
   if (valid === true || known !== undefined || protocol !== '' || !isEarlier) return undefined;
   return `one occurred at ${duration(loss?.startMs ?? 0)}. If ${system} does not promise to survive it, add unable: { power: 'not promised' } to the target.`;
 }

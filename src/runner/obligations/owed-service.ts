@@ -6,7 +6,7 @@ import type { Obligation } from './obligation.ts';
 export interface Outage {
   readonly fromNs: number;
   readonly lengthMs: number;
-  /** The description of the last fault that started before it. */
+  /** The description of the fault with which it began. */
   readonly fault: string | undefined;
 }
 
@@ -16,22 +16,24 @@ export interface ScheduleShortfall {
   readonly omitted: number;
   readonly idle: number;
   /** What ended the schedule early, if anything did. */
-  readonly cause: 'interruption' | 'failure' | 'outage' | 'time' | 'load' | undefined;
+  readonly cause: 'interruption' | 'failure' | 'outage' | 'delay' | 'time' | 'load' | undefined;
   /** Why the system could take no further fault, if that is the cause. */
   readonly error?: string | undefined;
 }
 
+export const NOT_SERVED = 'No client was served';
 const READ_LOGS = "read the nodes' logs, and raise --failover if the system is only slow";
 
 const CAUSES = {
   outage: ['the system did not serve again', READ_LOGS],
+  delay: ['the time ran out after they had waited for the system to serve again', READ_LOGS],
   time: ['the time ran out', 'raise --time-limit'],
   load: ['the load had ended', 'raise or omit --ops, or let a custom workload continue'],
 } as const;
 
 export function describeOutage({ fromNs, lengthMs, fault }: Outage): string {
   const cause = fault === undefined ? '' : `, after ${fault}`;
-  return `No client was served for ${duration(lengthMs)}, beginning ${formatSeconds(fromNs, 1)} into the run${cause}`;
+  return `${NOT_SERVED} for ${duration(lengthMs)}, beginning ${formatSeconds(fromNs, 1)} into the run${cause}`;
 }
 
 /** The system would have failed the final wait for recovery if the run had ended at the start of such an outage. */
@@ -43,6 +45,7 @@ export function checkOutage(outage: Outage | undefined): Obligation | undefined 
     reason: 'not-recovered',
     problem: describeOutage(outage),
     remedy: READ_LOGS,
+    detail: { fromNs: outage.fromNs },
   };
 }
 

@@ -126,3 +126,28 @@ test.each([
   const { unmet } = await run({ faults, maxOutageMs: 3000 }, undefined, system);
   expect([countAttempts(), unmet]).toEqual([2, expected]);
 });
+
+test.each([
+  [6e9, []],
+  [
+    20e9,
+    [
+      expect.stringMatching(
+        /^default: 5 planned faults never started, because the time ran out after/,
+      ),
+    ],
+  ],
+])('with a time limit, an outage from 4.5 s until %d ns leaves %j', async (toNs, expected) => {
+  const { unmet } = await run({ timeLimitMs: 16_000 }, [4.5e9, toNs]);
+  expect(unmet).toEqual(expected);
+});
+
+test.each([
+  [1, [expect.stringMatching(/^requested: --max-outage was not tested, because no client sent/)]],
+  [2, []],
+])('a failover test with %i clients leaves %j', async (count, expected) => {
+  const faults = [{ ...(PAUSES[0] as Fault), sequence: FAILOVER_SEQUENCE, failoverLimitNs: 5e9 }];
+  const clients = { count, timeoutMs: 300, pacing: { opsPerSecond: 50 } };
+  const { unmet } = await run({ faults, clients, maxOutageMs: 3000 });
+  expect(unmet).toEqual(expected);
+});

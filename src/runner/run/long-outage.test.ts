@@ -3,7 +3,7 @@ import type { HistoryEvent } from '../../history/event.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import { createClassifier } from '../clients/updates.ts';
 import { measureAvailability } from './availability.ts';
-import { findLongOutage, findUpdateStall } from './long-outage.ts';
+import { findLongOutage, findOutage, findUpdateStall } from './long-outage.ts';
 
 /** Each operation has its start and end in seconds, its error, and any other fields. */
 function history(
@@ -170,4 +170,15 @@ test("if only the leader serves, a follower's refusal starts an outage only whil
   expect(findLongOutage(plan, events, [record('kill', ['n3'])])).toBeUndefined();
   expect(findLongOutage(plan, events, [record('kill', ['n1'])])?.detail?.['outageMs']).toBe(6000);
   expect(outageMs(events)).toBe(6000);
+});
+
+test('an outage names the fault that hit its first request, and not the one before', () => {
+  const outcome = { counters: {}, bitten: true, error: undefined };
+  const faults = [
+    { ...record('pause', ['n2']), ...outcome, startNs: 0.2e9, endNs: 0.5e9, stopNs: 0.5e9 },
+    { ...record('kill', ['n3']), ...outcome },
+    { ...record('pause', ['n3']), ...outcome, startNs: 8e9, endNs: 9e9, stopNs: 9e9 },
+  ].map((each) => ({ ...each, fault: { ...each.fault, params: {} } }));
+  const events = history([0, 1], [1.99, 9, 'timeout'], [9, 10]);
+  expect(findOutage({ ops: 9, nodes }, events, faults, 3000)?.fault).toBe('kill one {n3}');
 });

@@ -7,7 +7,7 @@ import type { Anomaly } from '../../checkers/verdict.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { isRolling } from '../../nemesis/constraints.ts';
 import type { Classify } from '../clients/updates.ts';
-import type { Outage } from '../obligations/owed-service.ts';
+import { NOT_SERVED, type Outage } from '../obligations/owed-service.ts';
 import type { Plan } from '../plan/plan.ts';
 import { type FaultRecord, formatFaultRecord } from './fault-record.ts';
 import {
@@ -78,11 +78,14 @@ export function findOutage(
   if (!hasSilence(events, limitMs * 1e6)) return undefined;
   const { fromNs, outageMs, countedMs } = measureLongestOutage(plan, events, faults);
   if (countedMs < limitMs) return undefined;
-  const last = faults
-    .filter(({ startNs = Infinity }) => startNs <= fromNs)
-    .toSorted((a, b) => (a.startNs as number) - (b.startNs as number))
-    .at(-1);
-  return { fromNs, lengthMs: outageMs, fault: last && formatFaultRecord(last, plan.nodes) };
+  // The first request of the outage may already have been in flight when the fault started.
+  const first = events.findIndex(({ type, time }) => type === 'invoke' && time === fromNs);
+  const untilNs = pairEvents(events)[first]?.time ?? fromNs;
+  const distance = ({ startNs = 0 }: FaultRecord): number => Math.abs(startNs - fromNs);
+  const [nearest] = faults
+    .filter(({ startNs = Infinity }) => startNs <= untilNs)
+    .toSorted((a, b) => distance(a) - distance(b));
+  return { fromNs, lengthMs: outageMs, fault: nearest && formatFaultRecord(nearest, plan.nodes) };
 }
 
 /** This test spares almost every run the measurement of its outages. */
@@ -117,7 +120,7 @@ export function findLongOutage(
     reasons.length > 0
       ? `Of this, ${duration(countedMs)} count, which excludes ${reasons.join(', and ')}.`
       : 'No time is excluded, because hermes left a majority running and connected.';
-  const why = `No client was served for ${duration(outageMs)}, beginning ${formatSeconds(fromNs, 1)} into the run. ${exclusion} --max-outage is ${duration(maxOutageMs)}.`;
+  const why = `${NOT_SERVED} for ${duration(outageMs)}, beginning ${formatSeconds(fromNs, 1)} into the run. ${exclusion} --max-outage is ${duration(maxOutageMs)}.`;
   return { type: 'outage', why, operations: [], detail: { outageMs, excludedMs, fromNs } };
 }
 

@@ -40,3 +40,20 @@ test('a failed recovery names the steps with which the outage began', () => {
   const { why } = nameDiskSteps(outage, record, { events }) as Unknown;
   expect(why.match(/step \d/g)).toEqual(['step 2', 'step 3', 'step 4']);
 });
+
+test('an outage that has ended names only the steps before it', () => {
+  const detail = { fromNs: 1.5e9 };
+  const expected = 'It failed. This followed a kill of n1 at 1.0 s before the sync of log.';
+  expect(explain({ type: 'outage', operations: [], detail })).toBe(expected);
+  const outage = { valid: 'unknown', reason: 'not-recovered', why: 'It failed' } as Unknown;
+  expect(
+    nameDiskSteps({ ...outage, detail }, { ...run, notRecovered: [] }, { events: [] }),
+  ).toMatchObject({ why: expected });
+});
+
+test('a known crash names no step that followed its restart', () => {
+  const anomaly = { type: 'crash', form: 'a', why: '', operations: [], detail: { node: 'n1' } };
+  const knownCrashes = [{ node: 'n1', timeNs: 0.5e9, anomaly, logLines: 0 }];
+  const verdict = { valid: false, anomalies: [anomaly] } as unknown as Invalid;
+  expect(nameDiskSteps(verdict, { ...run, knownCrashes }, { events: [] })).toEqual(verdict);
+});

@@ -11,13 +11,17 @@ const MAX_NAMED = 3;
 
 export function nameDiskSteps(
   verdict: Verdict,
-  { faults, crashes, notRecovered }: Pick<RunRecord, 'faults' | 'crashes' | 'notRecovered'>,
+  run: Pick<RunRecord, 'faults' | 'crashes' | 'knownCrashes' | 'notRecovered'>,
   { events }: Pick<History, 'events'>,
 ): Verdict {
+  const { faults, crashes, knownCrashes = [], notRecovered } = run;
   const atSteps = faults.filter(({ step }) => step !== undefined);
   if (verdict.valid === true || atSteps.length === 0) return verdict;
   if (verdict.valid === 'unknown') {
     if (verdict.reason !== 'not-recovered' && verdict.reason !== 'not-served') return verdict;
+    const fromNs = findOutageStart(verdict);
+    if (fromNs !== undefined)
+      return { ...verdict, why: appendSteps(verdict.why, atSteps, undefined, fromNs) };
     const node = notRecovered[0]?.node;
     return { ...verdict, why: appendSteps(verdict.why, selectOnset(atSteps, events, node), node) };
   }
@@ -25,10 +29,17 @@ export function nameDiskSteps(
     // The report lists the faults near the operations that an anomaly cites.
     if (anomaly.operations.length > 0) return anomaly;
     const node = anomaly.detail?.['node'];
-    const endNs = crashes.find((crash) => crash.node === node)?.timeNs;
+    const crash =
+      knownCrashes.find((each) => each.node === node && each.anomaly.form === anomaly.form) ??
+      crashes.find((each) => each.node === node);
+    const endNs = anomaly.type === 'outage' ? findOutageStart(anomaly) : crash?.timeNs;
     return { ...anomaly, why: appendSteps(anomaly.why, atSteps, node, endNs) };
   });
   return { ...verdict, anomalies };
+}
+
+function findOutageStart({ detail }: Pick<Anomaly, 'detail'>): number | undefined {
+  return detail?.['fromNs'] as number | undefined;
 }
 
 /** The faults continue during an outage, so the relevant ones are the first after the last successful operation. */

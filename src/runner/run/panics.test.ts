@@ -1,6 +1,12 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { DEFAULT_PANIC_PATTERNS, FATAL_PATTERNS } from '../../cluster/exits/failure-reports.ts';
+import { testDirectory } from '../../history/directory.case.ts';
 import { findPanic } from './panics.ts';
+import { acceptCrash } from './review-logs.ts';
+
+const dir = testDirectory();
 
 const find = (log: string, hadDiskError = false) =>
   findPanic('n1', log.split('\n'), DEFAULT_PANIC_PATTERNS, { hadDiskError });
@@ -158,4 +164,20 @@ test.each([
     expect((await findPanic('n1', lines, DEFAULT_PANIC_PATTERNS, excuses))?.line).toBe(
       counts ? 2 : undefined,
     );
+});
+
+test.each([
+  [{}, true],
+  [{ kill: 'a node cannot rejoin' }, false],
+])('with unable: %j, a known crash is followed by a restart: %s', async (unable, restarts) => {
+  writeFileSync(join(dir, 'n1.log'), 'stopping\n');
+  const run = {
+    plan: { nodes: ['n1', 'n2', 'n3'] },
+    setup: { context: { subject: { target: { unable } } } },
+    directory: { nodes: dir },
+  };
+  const crashes = [{ node: 'n1', code: 1, signal: null, log: ['stopping'], timeNs: 0 }];
+  const known = ['crash: exited with code 1'];
+  const accepted = await acceptCrash(run as never, known, { faults: [], crashes });
+  expect(accepted !== undefined).toBe(restarts);
 });

@@ -41,11 +41,13 @@ export async function acceptCrash(
   // The clients would take the loss of the only copy for another bug.
   const hasLostData =
     plan.nodes.length === 1 && findDataLocation(plan.mode?.name, setup.context) === 'memory';
-  if (crash === undefined || crash.closedMs !== undefined || hasLostData) return undefined;
+  // A target that rules out kills has not promised that a node returns correctly.
+  const mayRestart = !hasLostData && !setup.context.subject.target.unable?.kill;
+  if (crash === undefined || crash.closedMs !== undefined || !mayRestart) return undefined;
   let logLines = 0;
   for await (const _ of readLines(join(directory.nodes, `${crash.node}.log`))) logLines += 1;
   const anomaly = crashAnomaly(crash, await collectPanics(run, exits));
   return isKnown(getSignature(anomaly), known)
-    ? { node: crash.node, anomaly, logLines }
+    ? { node: crash.node, timeNs: crash.timeNs, anomaly, logLines }
     : undefined;
 }

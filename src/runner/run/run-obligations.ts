@@ -131,6 +131,12 @@ function checkMaxOutage({ faults }: RunEvents): Obligation | undefined {
     );
   const stalled = tests.find(({ endedBy }) => endedBy === 'limit');
   if (stalled === undefined) return undefined;
+  if (stalled.counters['updatesSent'] === undefined)
+    return describeShortfall(
+      `--max-outage was not tested, because no client sent an update to another node during the ${stalled.fault.kind} of ${joinList(stalled.nodes)}`,
+      'raise --concurrency, and use a workload with updates',
+      'requested',
+    );
   return describeShortfall(
     `the other nodes acknowledged no update during a ${stalled.fault.kind} of ${joinList(stalled.nodes)} that lasted ${duration(measureFaultMs(stalled))}`,
     'declare fixedLeader if the system has no failover',

@@ -25,6 +25,7 @@ export type TimedExit<E extends Exit = Exit> = E & { readonly timeNs: number };
 
 export interface KnownCrash {
   readonly node: NodeName;
+  readonly timeNs: number;
   readonly anomaly: Anomaly;
   /** The length of the node's log at the crash. A panic in the later lines is another failure. */
   readonly logLines: number;

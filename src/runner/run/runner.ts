@@ -99,6 +99,9 @@ const FINAL_CHECKS: Obligation = {
   remedy: 'let the run finish',
 };
 
+/** Even a slow election may push the last faults past the time limit, so an outage may cost a pass this share of them. */
+const MAX_DISPLACED = 0.25;
+
 export class Runner {
   readonly #options: RunnerOptions;
   readonly #extensions: readonly RunExtension[];
@@ -125,6 +128,7 @@ export class Runner {
   #isStopping = false;
   #isInterrupted = false;
   #isCutShort = false;
+  #hasDelayedFaults = false;
   #endCause: ScheduleShortfall['cause'];
   #isStoppedByViolation = false;
   #violation: OnlineViolation | undefined;
@@ -437,11 +441,12 @@ export class Runner {
     system.finish();
   }
 
-  /** A schedule with fixed times fills the time limit, so it need not have ended by then. */
+  /** A schedule with fixed times fills the time limit, so it need not have ended by then, unless an outage has delayed it. */
   #measureShortfall(faults: readonly FaultRecord[]): ScheduleShortfall {
-    const cause = this.#endCause;
     const omitted = this.#nemesis.listOmitted();
     const unstarted = faults.filter(({ startNs }) => startNs === undefined);
+    const isDisplaced = this.#hasDelayedFaults && omitted.length > MAX_DISPLACED * faults.length;
+    const cause = this.#endCause === 'time' && isDisplaced ? 'delay' : this.#endCause;
     return {
       cause,
       omitted:
@@ -456,6 +461,7 @@ export class Runner {
   /** Sends a request while the faults wait for the system, and ends them once the run can no longer pass. */
   #probe(): void {
     if (!this.#load.clients.probe()) this.#service.reset();
+    this.#hasDelayedFaults ||= this.#outageLimitMs !== undefined && this.#service.isDown;
     if (this.#service.exceeds(this.#outageLimitMs ?? Infinity)) this.#stopWork('outage');
   }
 

@@ -65,9 +65,14 @@ export function whenFailedOver(entry: FaultState, run: ConditionContext, heal: E
       else run.at(run.nowNs() + (fault.failoverLimitNs as number), () => heal('limit'));
     },
     observe({ type, process, node = '' }, access) {
+      if (entry.nodes.includes(node)) return;
       if (type === 'invoke') invoked.add(process);
-      if (access === 'update' && invoked.has(process) && !entry.nodes.includes(node))
-        run.at(run.nowNs(), () => heal('takeover'));
+      if (type === 'invoke' && access !== 'read')
+        entry.counters = {
+          ...entry.counters,
+          updatesSent: (entry.counters['updatesSent'] ?? 0) + 1,
+        };
+      if (access === 'update' && invoked.has(process)) run.at(run.nowNs(), () => heal('takeover'));
     },
   };
 }
