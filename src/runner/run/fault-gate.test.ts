@@ -120,7 +120,8 @@ test.each([
       ...report,
       bitten: system.injected.at(-1)?.nodes[0] !== 'n1' || countAttempts() > misses,
     });
-  const [inject, undo] = [system.inject.bind(system), system.undo.bind(system)];
+  const inject = system.inject.bind(system);
+  const undo = system.undo.bind(system);
   system.inject = (fault, done) => inject(fault, weaken(done));
   system.undo = (id, done) => undo(id, weaken(done));
   const { unmet } = await run({ faults, maxOutageMs: 3000 }, undefined, system);
