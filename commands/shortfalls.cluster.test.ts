@@ -128,7 +128,9 @@ test('a run records the faults of hermes cluster (nightly)', async ({ onTestFini
   const started = begin('fuzz --cluster default --nemesis none --rate 100 --time-limit 15');
   await awaitLoad(started);
   for (const command of ['resume n3', 'kill n2', 'restart n2']) await cluster(command);
-  expect((await started.ended).stdout).toContain('2 of 2 took effect: pause, kill');
+  const { stdout } = await started.ended;
+  expect(stdout).toContain('2 of 2 took effect: pause, kill');
+  expect(stdout).not.toMatch(/not tested .*(?:pause|kill)/);
   for (const file of ['history.jsonl', 'events.jsonl'])
     expect(readFileSync(join(store, 'latest', file), 'utf8')).toMatch(/stop.*kill/);
 });

@@ -129,7 +129,13 @@ export async function concludeRun(
     known: findKnownFailures(verdict, options.knownSignatures),
     serverCommand: opened?.system.serverCommand,
     untested:
-      verdict.valid === true ? listUntestedFaults(plan, runRecord.faults, context) : undefined,
+      verdict.valid === true
+        ? listUntestedFaults(
+            plan,
+            [...runRecord.faults, ...(runRecord.manualFaults ?? [])],
+            context,
+          )
+        : undefined,
   });
   const needsReplay =
     verdict.valid === false &&

@@ -152,3 +152,11 @@ test.each([
   const { unmet } = await run({ faults, clients, maxOutageMs: 3000 });
   expect(unmet).toEqual(expected);
 });
+
+test('a failover that misses the limit of --max-outage is no pass', async () => {
+  const faults = [{ ...(PAUSES[0] as Fault), sequence: FAILOVER_SEQUENCE, failoverLimitNs: 5e9 }];
+  const { unmet } = await run({ faults, maxOutageMs: 3000 }, [1e9, 7e9]);
+  expect(unmet).toEqual([
+    expect.stringMatching(/^requested: the other nodes acknowledged no update/),
+  ]);
+});

@@ -18,7 +18,7 @@ import type { Plan } from '../plan/plan.ts';
 import { isFailoverTest, measureFaultMs } from './fault-record.ts';
 import { listUntried } from './coverage.ts';
 import { countHandovers } from './conditions/takeover.ts';
-import type { RunEvents } from './run-facts.ts';
+import type { RunContext, RunEvents } from './run-facts.ts';
 
 export interface Requirements {
   /** Whether the run may be valid even if a kind of fault never took effect (`--allow-missing-faults`). */
@@ -36,6 +36,7 @@ export interface Requirements {
   /** Whether another node can take over from the leader. */
   readonly canFailOver?: boolean | undefined;
   readonly hasHandovers?: boolean | undefined;
+  readonly outage?: RunContext['outage'];
   /** The schedule, and the coverage that was to end it. */
   readonly schedule?: Pick<Plan, 'faults' | 'coverage'>;
   /** The obligations that were already unmet when the run began. */
@@ -71,7 +72,7 @@ export function listUnmet(run: RunEvents, requirements: Requirements): Obligatio
     checkOutage(run.longOutage) ?? checkSchedule(run.shortfall),
     checkJoins(run),
     checkUpgradeShutdowns(run),
-    checkMaxOutage(run),
+    checkMaxOutage(run, requirements),
     ...(requirements.allowMissingFaults ? [] : faults),
     ...(requirements.isSystematic === true ? [] : exercise),
     ...findUnmet(run.obligations ?? [], run.evidence ?? []),
@@ -117,7 +118,7 @@ function checkUpgradeShutdowns({ faults }: RunEvents): Obligation | undefined {
 }
 
 /** `--max-outage` could not have failed unless each fault that tests the failover has lasted until its own end. */
-function checkMaxOutage({ faults }: RunEvents): Obligation | undefined {
+function checkMaxOutage({ faults }: RunEvents, { outage }: Requirements): Obligation | undefined {
   const attempts = Map.groupBy(faults.filter(isFailoverTest), ({ fault }) => String(fault.nodes));
   const tests = [...attempts.values()].flatMap((each) => each.slice(-1));
   const unfinished = tests.find(
@@ -140,6 +141,8 @@ function checkMaxOutage({ faults }: RunEvents): Obligation | undefined {
   return describeShortfall(
     `the other nodes acknowledged no update during a ${stalled.fault.kind} of ${joinList(stalled.nodes)} that lasted ${duration(measureFaultMs(stalled))}`,
     'declare fixedLeader if the system has no failover',
+    // An isolated leader or a local read may prevent an outage. If one was found, it is the same failure.
+    outage === undefined ? 'requested' : 'default',
   );
 }
 
