@@ -16,7 +16,9 @@ export interface ScheduleShortfall {
   readonly omitted: number;
   readonly idle: number;
   /** What ended the schedule early, if anything did. */
-  readonly cause: 'interruption' | 'failure' | 'outage' | 'delay' | 'time' | 'load' | undefined;
+  readonly cause: 'interruption' | 'failure' | 'outage' | 'time' | 'load' | undefined;
+  /** The length of an outage that has used up much of the time for the faults. */
+  readonly delayMs?: number | undefined;
   /** Why the system could take no further fault, if that is the cause. */
   readonly error?: string | undefined;
 }
@@ -26,7 +28,6 @@ const READ_LOGS = "read the nodes' logs, and raise --failover if the system is o
 
 const CAUSES = {
   outage: ['the system did not serve again', READ_LOGS],
-  delay: ['the time ran out after they had waited for the system to serve again', READ_LOGS],
   time: ['the time ran out', 'raise --time-limit'],
   load: ['the load had ended', 'raise or omit --ops, or let a custom workload continue'],
 } as const;
@@ -51,7 +52,7 @@ export function checkOutage(outage: Outage | undefined): Obligation | undefined 
 
 export function checkSchedule(shortfall: ScheduleShortfall | undefined): Obligation | undefined {
   if (shortfall === undefined) return undefined;
-  const { omitted, idle, cause, error } = shortfall;
+  const { omitted, idle, cause, delayMs, error } = shortfall;
   const unmet = { name: 'the schedule', level: 'default', reason: 'fault-not-applied' } as const;
   if (cause === 'interruption')
     return { ...unmet, problem: 'the run was interrupted', remedy: 'let it finish' };
@@ -63,6 +64,12 @@ export function checkSchedule(shortfall: ScheduleShortfall | undefined): Obligat
       remedy: 'repeat it with --known, which continues if the system can be restarted',
     };
   if (error !== undefined) return { ...unmet, problem: error, remedy: READ_LOGS };
+  if (delayMs !== undefined && cause !== 'outage')
+    return {
+      ...unmet,
+      problem: `an outage of ${duration(delayMs)} left no time for some of the faults`,
+      remedy: READ_LOGS,
+    };
   if (cause === undefined || omitted + idle === 0) return undefined;
   const [reason, remedy] = CAUSES[cause];
   const parts = [

@@ -129,14 +129,10 @@ test.each([
 });
 
 test.each([
-  [6e9, []],
+  [7e9, []],
   [
     20e9,
-    [
-      expect.stringMatching(
-        /^default: 5 planned faults never started, because the time ran out after/,
-      ),
-    ],
+    [expect.stringMatching(/^default: an outage of 11\.\d s left no time for some of the faults/)],
   ],
 ])('with a time limit, an outage from 4.5 s until %d ns leaves %j', async (toNs, expected) => {
   const { unmet } = await run({ timeLimitMs: 16_000 }, [4.5e9, toNs]);

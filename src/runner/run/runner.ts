@@ -19,6 +19,7 @@ import { KINDS } from '../../nemesis/kinds.ts';
 import { injectWithSurge } from '../clients/surge.ts';
 import type { Access } from '../clients/updates.ts';
 import type { Workload } from '../clients/workload.ts';
+import { WAIT_FAILOVERS } from '../../nemesis/schedules/episode-options.ts';
 import type { Obligation } from '../obligations/obligation.ts';
 import type { ScheduleShortfall } from '../obligations/owed-service.ts';
 import { endsWithFaults, type Plan } from '../plan/plan.ts';
@@ -99,8 +100,8 @@ const FINAL_CHECKS: Obligation = {
   remedy: 'let the run finish',
 };
 
-/** Even a slow election may push the last faults past the time limit, so an outage may cost a pass this share of them. */
-const MAX_DISPLACED = 0.25;
+/** A pass is weak if one outage has held back the faults for this share of the time limit. */
+const MAX_DELAY_SHARE = 0.25;
 
 export class Runner {
   readonly #options: RunnerOptions;
@@ -128,7 +129,8 @@ export class Runner {
   #isStopping = false;
   #isInterrupted = false;
   #isCutShort = false;
-  #hasDelayedFaults = false;
+  /** The longest outage for which a fault has waited. */
+  #delayMs = 0;
   #endCause: ScheduleShortfall['cause'];
   #isStoppedByViolation = false;
   #violation: OnlineViolation | undefined;
@@ -441,12 +443,11 @@ export class Runner {
     system.finish();
   }
 
-  /** A schedule with fixed times fills the time limit, so it need not have ended by then, unless an outage has delayed it. */
+  /** A schedule with fixed times fills the time limit, so it need not have ended by then. */
   #measureShortfall(faults: readonly FaultRecord[]): ScheduleShortfall {
+    const cause = this.#endCause;
     const omitted = this.#nemesis.listOmitted();
     const unstarted = faults.filter(({ startNs }) => startNs === undefined);
-    const isDisplaced = this.#hasDelayedFaults && omitted.length > MAX_DISPLACED * faults.length;
-    const cause = this.#endCause === 'time' && isDisplaced ? 'delay' : this.#endCause;
     return {
       cause,
       omitted:
@@ -454,14 +455,26 @@ export class Runner {
           ? unstarted.length
           : omitted.filter(({ fault }) => cause !== 'time' || fault.episode).length,
       idle: faults.filter(({ idle }) => idle).length,
+      delayMs: this.#measureDelayMs(faults),
       error: unstarted.find(({ error }) => error)?.error,
     };
+  }
+
+  /** An ordinary restart or election may cost a few faults. A run that ends by coverage has obligations for that instead. */
+  #measureDelayMs(faults: readonly FaultRecord[]): number | undefined {
+    const { plan, system } = this.#options;
+    const ordinaryMs = WAIT_FAILOVERS * (plan.failoverMs ?? 0) + estimateRestartMs(system);
+    const started = faults.filter(({ startNs }) => startNs !== undefined);
+    const isCut = plan.coverage === undefined && started.length < plan.faults.length;
+    const allowedMs = Math.max(ordinaryMs, MAX_DELAY_SHARE * plan.timeLimitMs);
+    return isCut && this.#delayMs > allowedMs ? Math.round(this.#delayMs) : undefined;
   }
 
   /** Sends a request while the faults wait for the system, and ends them once the run can no longer pass. */
   #probe(): void {
     if (!this.#load.clients.probe()) this.#service.reset();
-    this.#hasDelayedFaults ||= this.#outageLimitMs !== undefined && this.#service.isDown;
+    if (this.#outageLimitMs !== undefined)
+      this.#delayMs = Math.max(this.#delayMs, this.#service.outageMs);
     if (this.#service.exceeds(this.#outageLimitMs ?? Infinity)) this.#stopWork('outage');
   }
 

@@ -23,6 +23,11 @@ export class ServiceWatch {
     return this.#hasLasted(0);
   }
 
+  /** The length of the current outage, or 0 if there is none. */
+  get outageMs(): number {
+    return this.isDown ? (this.#nowNs() - this.#sinceNs) / 1e6 : 0;
+  }
+
   /** The measurement afterwards also excludes the time in which a node may be restarting. */
   exceeds(limitMs: number): boolean {
     return this.#hasLasted(limitMs * 1e6 + RESTART_NS);
