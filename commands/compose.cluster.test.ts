@@ -14,6 +14,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { stopAllClusters } from '../src/cli/cluster/down.ts';
+import { interrupt } from '../src/cli/cluster/saved-data.case.ts';
 import { start } from '../src/cli/start.case.ts';
 import { findCompose } from '../src/cluster/compose/compose-command.ts';
 import { fetchPlatform, resolveEngine } from '../src/cluster/docker/engine.ts';
@@ -91,6 +92,7 @@ services:
     command: [/server.cjs]
     deploy: { replicas: 2 }
     restart: always
+    stop_grace_period: 1s
     environment: { STORE_PASSWORD: '${PASSWORD.replaceAll('$', '$$$$')}', STALE: '\${STALE:-}' }
     volumes: [./server.cjs:/server.cjs:ro, ./files/data:/data]
     depends_on: { init: { condition: service_completed_successfully } }
@@ -100,6 +102,7 @@ services:
     profiles: [extra]
     container_name: monitor-${process.pid}
     hostname: watcher
+    stop_grace_period: 1s
     links: [kv:store]
     ports: ['127.0.0.1::80']
     volumes: [named:/named, ./missing:/missing]
@@ -183,7 +186,7 @@ describe.skipIf(problem !== undefined)(
       for (const [name, text] of Object.entries(files)) writeFileSync(join(dir, name), text);
     });
 
-    test('runs isolated, keeps addresses and faults across a kill, and is removed when its supervisor is killed (nightly)', async () => {
+    test('runs isolated, keeps addresses and faults across a kill, and resumes after its supervisor is killed (nightly)', async () => {
       const setup = [
         `${compose?.join(' ')} exec -T kv-1 ${INSIDE.node} -e 'fs.appendFileSync("/data/jobs", "setup")'`,
         `${CURL} -x "$HERMES_PROXY" -X PUT http://kv-1/route/proxied`,
@@ -247,7 +250,27 @@ describe.skipIf(problem !== undefined)(
       const fuzz = ['fuzz', '--cluster', 'box', '--nemesis', 'none', '--ops', '100', ...STORE];
       expect(await succeed(...fuzz)).toContain('✔ valid');
 
+      await evaluate('monitor', "['/named/k', '/k'].map((file) => fs.writeFileSync(file, 'v'))");
       process.kill(pid, 'SIGKILL');
+      const running = ['docker', 'ps', '--quiet', `--filter=label=hermes.dir=${state.root}/box`];
+      await expect.poll(() => run(...running), POLL).toBe('');
+      // The command that loses must not stop the containers of the other.
+      const ups = await Promise.allSettled([cluster('up'), cluster('up')]);
+      expect(ups.filter(({ status }) => status === 'fulfilled')).toHaveLength(1);
+      expect(await evaluate('kv-1', "fs.readFileSync('/data/jobs') + ''")).toBe(
+        'original run setup',
+      );
+      expect(await evaluate('monitor', "fs.readFileSync('/k') + ''")).toBe('v');
+      await expect
+        .poll(() => cluster('logs', 'kv-2'), POLL)
+        .toMatch(/^(?:.*started with \*\*\*\n){4}$/);
+      expect(await succeed(...fuzz)).toContain('✔ valid');
+
+      await interrupt('reboot');
+      const output = await cluster('down');
+      const [, saved = output] = /to delete it: rm -r (\S+)/.exec(output) ?? [];
+      expect(readFileSync(join(saved, 'monitor/_named/k'), 'utf8')).toBe('v');
+      expect(readFileSync(join(saved, 'monitor/container/k'), 'utf8')).toBe('v');
       await expect.poll(listLeftovers, POLL).toEqual([]);
       expect(readFileSync(join(dir, 'files/data/jobs'), 'utf8')).toBe('original ');
       expect(readdirSync(dir)).not.toContain('missing');

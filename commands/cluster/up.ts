@@ -104,7 +104,11 @@ export default class ClusterUpCommand extends ChangeCommand {
     if (stopped !== undefined) resume.checkResumable(stopped, Object.fromEntries(given));
     const request = await (stopped === undefined
       ? this.#resolveRequest(flags)
-      : resume.restoreRequest(stopped, flags['base-port'] ?? stopped.state.basePort));
+      : resume.restoreRequest(
+          stopped,
+          await resume.loadStoppedTarget(stopped, flags.address),
+          flags['base-port'] ?? stopped.state.basePort,
+        ));
     return this.show(`cluster ${flags.name}`, ({ onPhase, signal }) =>
       startCluster(request, onPhase, signal),
     );
@@ -115,6 +119,7 @@ export default class ClusterUpCommand extends ChangeCommand {
   ): Promise<UpRequest> {
     const { chooseRuntime, createRecord } = await import('../../src/cli/cluster/up.ts');
     const { resolveClusterTarget } = await import('../../src/cli/cluster/resolve-target.ts');
+    const { toStoredForm } = await import('../../src/cli/cluster/resume.ts');
     const { parseHosts } = await import('../../src/cluster/hosts/host-names.ts');
     const { name, links, image } = flags;
     const runtime = image === undefined ? flags.runtime : 'docker';
@@ -151,9 +156,10 @@ export default class ClusterUpCommand extends ChangeCommand {
       placement: { ...placement, hosts: placement.hosts?.slice(0, count) },
       links,
       timeScale,
-      flags: { ...flags, nodes: count, runtime },
+      compose: compose && toStoredForm(compose),
+      flags: toStoredForm({ ...flags, nodes: count, runtime }),
     };
-    const record = compose ? undefined : createRecord(target, settings);
+    const record = createRecord(target, settings);
     return {
       ...chosen,
       name,

@@ -16,9 +16,16 @@ import {
   listClusters,
   type SupervisorClient,
 } from '../../cluster/supervisor/supervisor-client.ts';
+import type { Target } from '../../cluster/target.ts';
 import { withTimeout } from '../../base/timers.ts';
 import { type DataOutcome, keepData } from './keep-data.ts';
-import { findStoppedCluster, hasLocalData, restoreRequest, type StoppedCluster } from './resume.ts';
+import {
+  findStoppedCluster,
+  hasLocalData,
+  loadStoppedTarget,
+  restoreRequest,
+  type StoppedCluster,
+} from './resume.ts';
 
 export interface StopResult extends DataOutcome {
   readonly name: string;
@@ -61,7 +68,9 @@ async function removeStopped(stopped: StoppedCluster): Promise<StopResult> {
     removeClusterDirectory(dir);
     return { name, left: [], ...data };
   }
-  const { runtime, target, ...options } = await restoreRequest(stopped, undefined);
+  // A Compose project defines its own servers, and its client may need a password that the removal does not.
+  const target = stopped.settings.compose ? ({ name } as Target) : await loadStoppedTarget(stopped);
+  const { runtime, ...options } = await restoreRequest(stopped, target, undefined);
   const system = await runtime.open(target, options, () => {}, new AbortController().signal);
   try {
     return await shutDown(await requireSupervisor(name));

@@ -1,7 +1,15 @@
 /** Reopens a cluster whose supervisor is gone, as after a reboot. */
+import { resolve } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { redactAddresses } from '../../base/secrets.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
+import {
+  COMPOSE_TIMEOUTS_MS,
+  composeRuntime,
+  type ComposeSettings,
+} from '../../cluster/compose/compose-runtime.ts';
+import { clientNodes } from '../../cluster/find-node.ts';
 import { type PlacementSettings, resolveRuntime } from '../../cluster/runtimes.ts';
 import {
   type ClusterRecord,
@@ -16,9 +24,11 @@ import {
 } from '../../cluster/supervisor/supervisor-client.ts';
 import type { ClusterDescription } from '../../cluster/supervisor/supervisor-config.ts';
 import { fetchStatus } from '../../cluster/supervisor/with-supervisor.ts';
+import { configureTarget } from '../../cluster/target/configure-target.ts';
 import type { NodeInfo } from '../../cluster/target/node-info.ts';
 import { nameOfSpec, restoreTarget } from '../../cluster/target/restore-target.ts';
 import { isReplica, type TargetSpec, withSpec } from '../../cluster/target/target-spec.ts';
+import { loadUrlTarget } from '../../cluster/target/url-target.ts';
 import type { Target } from '../../cluster/target.ts';
 import { untilReady, untilSettled } from '../../cluster/until-ready.ts';
 import { newIdentity } from '../../kv/target/replica.ts';
@@ -31,6 +41,7 @@ const READY_TIMEOUT_MS = 60_000;
 export interface UpSettings extends Pick<UpRequest, 'links' | 'timeScale'> {
   readonly runtime: string;
   readonly placement: PlacementSettings;
+  readonly compose?: ComposeSettings | undefined;
   readonly flags: Readonly<Record<string, unknown>>;
 }
 
@@ -38,6 +49,18 @@ export interface StoppedCluster extends Required<ClusterRecord> {
   readonly name: string;
   readonly dir: string;
   readonly settings: UpSettings;
+}
+
+/** Returns flags or settings in the form that is stored: without passwords, and usable from any directory. */
+export function toStoredForm<T extends UpSettings['flags']>(flags: T): T {
+  const { compose, address } = flags as Partial<ComposeSettings>;
+  return {
+    ...flags,
+    ...(compose && { compose: compose.map((file) => resolve(file)) }),
+    ...(address && { address: redactAddresses(address) }),
+    // The command runs only at the first start.
+    setup: undefined,
+  };
 }
 
 export async function findStoppedCluster(name: string): Promise<StoppedCluster | undefined> {
@@ -50,7 +73,8 @@ export async function findStoppedCluster(name: string): Promise<StoppedCluster |
 }
 
 export function hasLocalData({ settings }: StoppedCluster): boolean {
-  return settings.runtime !== 'docker' && settings.placement.hosts === undefined;
+  const { runtime, placement, compose } = settings;
+  return runtime !== 'docker' && placement.hosts === undefined && compose === undefined;
 }
 
 /** Throws a `UserError` if the data is missing, or if one of the flags that the user has given contradicts it. */
@@ -65,7 +89,8 @@ export function checkResumable(stopped: StoppedCluster, given: UpSettings['flags
   // Unlike the built-in store, a third-party system may have stored its ports with its data.
   const basePort = isReplica(state.target as TargetSpec) ? given['base-port'] : state.basePort;
   const earlier: UpSettings['flags'] = { ...settings.flags, name, 'base-port': basePort };
-  const flag = Object.keys(given).find((key) => !isDeepStrictEqual(given[key], earlier[key]));
+  const now = Object.entries(toStoredForm(given));
+  const [flag] = now.find(([key, value]) => !isDeepStrictEqual(value, earlier[key])) ?? [];
   if (flag === undefined) return;
   throw new UserError(
     `cluster ${name} has stopped and still has its data, but --${flag} differs from its first start.`,
@@ -73,29 +98,45 @@ export function checkResumable(stopped: StoppedCluster, given: UpSettings['flags
   );
 }
 
-/** Returns the request that reopens a stopped cluster. Without `basePort`, it takes any free ports. */
-export async function restoreRequest(
-  { name, dir, dataId, settings, state }: StoppedCluster,
-  basePort: number | undefined,
-): Promise<UpRequest> {
+/** Loads the target of a stopped cluster. If the user has repeated `address`, it supplies the password. */
+export async function loadStoppedTarget(
+  { name, dir, state }: StoppedCluster,
+  address?: string,
+): Promise<Target> {
   const spec = state.target as TargetSpec;
-  const abandon = `To abandon the cluster and leave its data where it is: rm -r ${shellQuote(dir)}`;
+  if (spec.kind === 'url')
+    return configureTarget(
+      await loadUrlTarget({ ...spec.flags, ...(address && { address }) }),
+      spec,
+    );
   const secret =
     state.identity === undefined ? undefined : { ...newIdentity(), cluster: state.identity };
   const target = await restoreTarget(spec, secret);
   if (target === undefined)
     throw new UserError(
       `the target ${nameOfSpec(spec)} of the stopped cluster ${name} can no longer be loaded.`,
-      `Restore its file. ${abandon}`,
+      `Restore its file. ${adviseOnAbandoning(dir)}`,
     );
+  return target;
+}
+
+function adviseOnAbandoning(dir: string): string {
+  return `To abandon the cluster and leave its data where it is: rm -r ${shellQuote(dir)}`;
+}
+
+/** Returns the request that reopens a stopped cluster. Without `basePort`, it takes any free ports. */
+export async function restoreRequest(
+  { name, dir, dataId, settings, state }: StoppedCluster,
+  target: Target,
+  basePort: number | undefined,
+): Promise<UpRequest> {
+  const { links, timeScale, placement, compose } = settings;
   // The new supervisor loads the target from its spec too.
-  withSpec(target, spec);
-  const { runtime } = await resolveRuntime(settings.runtime, settings.placement).catch(
-    ({ message, hint = '' }: UserError) => {
-      throw new UserError(message, `${hint} ${abandon}`.trim());
-    },
-  );
-  const { links, timeScale } = settings;
+  withSpec(target, state.target as TargetSpec);
+  const resolved = compose ? composeRuntime(compose) : resolveRuntime(settings.runtime, placement);
+  const { runtime } = await resolved.catch(({ message, hint = '' }: UserError) => {
+    throw new UserError(message, `${hint} ${adviseOnAbandoning(dir)}`.trim());
+  });
   const nodes = state.members.map(({ node }) => node);
   const record = { dataId, settings, state };
   return { name, runtime, why: 'as asked', nodes, basePort, links, timeScale, target, record };
@@ -104,12 +145,13 @@ export async function restoreRequest(
 /** Waits until the members serve. The cluster stays up if they do not, so that the other commands can repair it. */
 export async function awaitResumed(
   supervisor: SupervisorClient,
-  { name, nodes, left, timeScale = 1 }: ClusterDescription,
+  { name, nodes, left, layout, timeScale = 1 }: ClusterDescription,
   target: Target,
   signal: AbortSignal,
 ): Promise<void> {
   const failure = new AbortController();
-  const timeout = AbortSignal.timeout(Math.ceil(READY_TIMEOUT_MS * Math.max(1, timeScale)));
+  const timeoutMs = layout === undefined ? READY_TIMEOUT_MS : COMPOSE_TIMEOUTS_MS.ready;
+  const timeout = AbortSignal.timeout(Math.ceil(timeoutMs * Math.max(1, timeScale)));
   const ready = async (node: NodeInfo, attempt: AbortSignal): Promise<void> => {
     try {
       await target.ready(node, attempt);
@@ -122,7 +164,7 @@ export async function awaitResumed(
     }
   };
   const deadline = AbortSignal.any([signal, failure.signal, timeout]);
-  const members = nodes.filter((node) => !left.includes(node.name));
+  const members = clientNodes(nodes).filter((node) => !left.includes(node.name));
   try {
     await Promise.all(members.map((node) => untilReady({ ...target, ready }, node, deadline)));
     await untilSettled(target, members, deadline);

@@ -19,13 +19,15 @@ import { observeChild } from '../observe-child.ts';
 import { removeTree } from '../state/data-directory.ts';
 import { FILES } from '../state/state-directory.ts';
 import { spawnGroup } from '../watchdog.ts';
+import { copyChangedFiles } from './changed-files.ts';
 import { engineEnv, omitExcerpt, outputTail } from './compose-command.ts';
 import type { ComposeConfig } from './compose-config.ts';
 import { type ContainerMount, selectDataDirectories } from './data-directories.ts';
 import { createGateway } from './gateway.ts';
-import { copyHostFiles, type HostCopy } from './host-files.ts';
+import { copyHostFiles, findHostCopy, type HostCopy } from './host-files.ts';
 import { GATEWAY, isolate, sandboxName } from './isolate.ts';
 import { findNetworkOwner, type Project } from './project.ts';
+import { reclaimContainers } from './kept-containers.ts';
 import { ServiceContainer } from './service-container.ts';
 import { withSetupAccess } from './setup-access.ts';
 import { nameAnonymousVolumes, withImage } from './upgrade.ts';
@@ -38,7 +40,7 @@ const DOCKER_TIMEOUT_MS = 120_000;
 type OnLine = (line: string) => void;
 
 export default function createDriver(config: DriverConfig<ComposeConfig>, emit: Emit): Driver {
-  return new ComposeDriver(config, emit);
+  return new ComposeDriver(config, emit, config.record !== undefined);
 }
 
 class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implements Driver {
@@ -49,6 +51,7 @@ class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implem
   /** The services for which `start` has been called. */
   readonly #requested = new Set<NodeName>();
   readonly #recreated = new Set<NodeName>();
+  readonly #resumes = this.config.record?.state !== undefined;
   companion: Companion | undefined;
   #copy: Project | undefined;
   #tunnel: Tunnel | undefined;
@@ -58,11 +61,21 @@ class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implem
 
   async create(members: readonly MemberSpec[]): Promise<readonly Placement[]> {
     const { options } = this.config;
-    for (const service of Object.keys(options.project.services))
-      this.containers.set(
+    const resumedAt = this.#resumes
+      ? await this.track(() =>
+          reclaimContainers(this.engine, options.project, this.#name, this.labels),
+        )
+      : 0;
+    for (const service of Object.keys(options.project.services)) {
+      const container = new ServiceContainer(
+        this.context,
         service,
-        new ServiceContainer(this.context, service, this.#container(service), options),
+        this.#container(service),
+        options,
       );
+      container.skipUntil(resumedAt);
+      this.containers.set(service, container);
+    }
     await this.track(() => this.#create());
     return members.map(({ node }) => {
       const addresses = this.#addresses.get(this.sandbox(node)) ?? [];
@@ -111,17 +124,24 @@ class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implem
     });
   }
 
-  /** Copies each writable mount to an entry that is named after its path, such as `_var_lib_mysql`. */
+  /** Copies each writable mount to an entry that is named after its path, such as `_var_lib_mysql`, and the other changed files to `container`. */
   async fetchData(node: NodeName, directory: string): Promise<void> {
     // `docker cp` would nest its copy in the one that a failed attempt has left.
     removeTree(directory);
     mkdirSync(directory, { mode: 0o700 });
-    for (const { Type, RW, Destination = '' } of (await this.#listMounts([node])).get(node) ?? []) {
+    const mounts = (await this.#listMounts([node])).get(node) ?? [];
+    for (const { Type, RW, Destination = '' } of mounts) {
       if (!RW || Type === 'tmpfs') continue;
       const source = `${this.#container(node)}:${Destination}`;
       const copy = ['cp', source, join(directory, Destination.replaceAll('/', '_'))];
       await this.engine.step(`copy the data of ${node}`, copy, { timeoutMs: 0 });
     }
+    await copyChangedFiles(
+      this.engine,
+      this.#container(node),
+      mounts,
+      join(directory, 'container'),
+    );
   }
 
   /** Connects to the port that `--address` names, or else to the service's first declared port. */
@@ -153,11 +173,11 @@ class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implem
     const { project, image, allowOutbound } = this.config.options;
     const platform = await fetchPlatform(this.engine);
     const options = { name: this.#name, labels: this.labels, image, platform, allowOutbound };
-    const hostCopy = await copyHostFiles(this.engine, project, options, this.removing.signal);
+    const hostCopy = this.#resumes
+      ? await findHostCopy(this.engine, project, this.#name)
+      : await copyHostFiles(this.engine, project, options, this.removing.signal);
     this.#copy = isolate(project, { ...options, filesRoot: hostCopy.root });
-    if (Object.values(project.services).some(({ build }) => build !== undefined))
-      await this.#build();
-    await this.#createContainers();
+    if (!this.#resumes) await this.#createContainers();
     await this.#startSandboxes(this.#copy);
     for (const service of this.config.options.layout.aimed) this.channel(service).prepare();
     // No client connects before the services have started, so the gateway opens in the meantime.
@@ -195,9 +215,11 @@ class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implem
   }
 
   async #createContainers(): Promise<void> {
+    const { companion, project } = this.config.options;
+    if (Object.values(project.services).some(({ build }) => build !== undefined))
+      await this.#build();
     const create = (): Promise<void> =>
       this.#compose('create the containers', ['up', '--no-start', '--no-build', '--quiet-pull']);
-    const { companion } = this.config.options;
     await (companion === undefined ? create() : this.#createWithCompanion(companion, create));
     if (!this.config.hasUpgrade) return;
     // The volumes that the images declare are known only now.
@@ -309,9 +331,14 @@ class ComposeDriver extends EngineDriver<ComposeConfig, ServiceContainer> implem
   }
 
   async #startProject(): Promise<void> {
-    await this.#compose('start the services', ['up', '--detach', '--no-recreate', '--no-build']);
-    await this.#opened;
     const { options, dir } = this.config;
+    const up = ['up', '--detach', '--no-recreate', '--no-build'];
+    // A job that runs again may fail on the data of its first run, or replace it.
+    const isJob = (name: string): boolean => options.layout.jobs.includes(name);
+    const services = Object.keys((this.#copy as Project).services).filter((name) => !isJob(name));
+    if (this.#resumes) up.push('--no-deps', ...services);
+    await this.#compose('start the services', up);
+    await this.#opened;
     if (options.setup === undefined) return;
     const argv = ['/bin/sh', '-c', options.setup];
     const failure = await withSetupAccess(

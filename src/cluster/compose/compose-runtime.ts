@@ -48,7 +48,7 @@ const NO_VOLUME =
  * A project may have to pull or build images, and to wait for health checks. On two busy cores, three RabbitMQ nodes need
  * more than two minutes to form a cluster.
  */
-const TIMEOUTS_MS = { network: 3_600_000, start: 600_000, ready: 300_000 };
+export const COMPOSE_TIMEOUTS_MS = { network: 3_600_000, start: 600_000, ready: 300_000 };
 
 /** Reads and checks the project without starting anything. Throws a `UserError` if it cannot be tested. */
 export async function composeRuntime(settings: ComposeSettings): Promise<ComposeRuntime> {
@@ -82,7 +82,7 @@ export async function composeRuntime(settings: ComposeSettings): Promise<Compose
       driver: 'compose/compose-driver',
       layout,
       packets,
-      timeoutsMs: TIMEOUTS_MS,
+      timeoutsMs: COMPOSE_TIMEOUTS_MS,
       location: 'in an isolated copy of the project',
       firstPhase: 'images, networks and containers of the copy',
       machine: hasVolumes ? machine : { ...machine, mount: NO_VOLUME, files: NO_VOLUME },

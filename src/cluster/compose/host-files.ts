@@ -33,7 +33,7 @@ export async function copyHostFiles(
   const paths = listBindMounts(project)
     .map(hostPath)
     .filter((path) => roots.some((root) => isWithin(path, root)));
-  const volume = `${name}-hermes-files`;
+  const volume = getVolumeName(name);
   await engine.step('create a volume', ['volume', 'create', ...labelFlags(labels), volume]);
   // A --mount value is a line of CSV.
   const field = (text: string): string => `"${text.replaceAll('"', '""')}"`;
@@ -73,7 +73,22 @@ export async function copyHostFiles(
       roots = remaining;
     }
   }
-  const inspect = ['volume', 'inspect', '--format', '{{.Mountpoint}}', volume];
-  const root = (await engine.step('inspect a volume', inspect)).trim();
+  const { root } = await findHostCopy(engine, project, name);
   return { root, directories: (JSON.parse(output) as string[]).map((path) => `${root}${path}`) };
+}
+
+/** Returns the copy that `copyHostFiles` has made earlier, without its directories, which only disk faults need. */
+export async function findHostCopy(
+  engine: Engine,
+  project: Project,
+  name: string,
+): Promise<HostCopy> {
+  if (listCopiedPaths(project).length === 0) return { root: '', directories: [] };
+  const inspect = ['volume', 'inspect', '--format', '{{.Mountpoint}}', getVolumeName(name)];
+  const root = await engine.step('find the copy of the host files', inspect);
+  return { root: root.trim(), directories: [] };
+}
+
+function getVolumeName(name: string): string {
+  return `${name}-hermes-files`;
 }

@@ -136,7 +136,7 @@ function isolateService(project: Project, name: string, { filesRoot }: Isolation
   };
 }
 
-/** The entry point of the hermes image waits for a line on stdin, which never arrives. */
+/** The entry point of the hermes image waits for a line on stdin, which never arrives, and ignores SIGTERM. */
 function sandbox(service: Service, { image, platform }: IsolationOptions): Service {
   return {
     ...fromKeys(NETWORK_ATTRIBUTES, (attribute) => service[attribute]),
@@ -145,6 +145,7 @@ function sandbox(service: Service, { image, platform }: IsolationOptions): Servi
     pull_policy: 'never',
     environment: EMPTY_PROXY_ENV,
     stdin_open: true,
+    stop_signal: 'SIGKILL',
     read_only: true,
     tmpfs: ['/run'],
     cap_drop: ['ALL'],

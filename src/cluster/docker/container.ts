@@ -49,6 +49,7 @@ export abstract class Container {
   #onDie: (code: number) => void = () => {};
   #exitedAt = '0';
   #exitCode = 0;
+  #resumedAt = 0;
   /** The size of the log at the end of the previous incarnation. The event of a start may follow the first output. */
   #logOffset: number | undefined;
   #expected = false;
@@ -96,8 +97,15 @@ export abstract class Container {
     return changed && (signal !== 'shutdown' || SIGNALS[this.#exitCode] !== 'SIGKILL');
   }
 
+  /** Ignores the events and the output from before this time, which the engine repeats for a resumed container. */
+  skipUntil(seconds: number): void {
+    this.#resumedAt = seconds;
+    this.#exitedAt = String(seconds);
+  }
+
   /** Handles the engine's events in order. */
   handleEvent({ action, time, exitCode }: ContainerEvent): void {
+    if (Number(time) < this.#resumedAt) return;
     if (action === 'start') {
       this.#expected = false;
       this.setState('running');

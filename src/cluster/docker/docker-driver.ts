@@ -150,7 +150,7 @@ class DockerDriver extends EngineDriver<DockerOptions, NodeContainer> implements
     await this.engine.call(['volume', 'rm', '--force', this.#volume(node)]).catch(() => {});
   }
 
-  discardData(): void {
+  override discardData(): void {
     this.#discardsData = true;
   }
 

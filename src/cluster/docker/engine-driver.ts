@@ -24,7 +24,7 @@ import { Engine, type EngineAddress } from './engine.ts';
 import { toEngineError } from './engine-errors.ts';
 import { startEngineWatchdog } from './engine-watchdog.ts';
 import { createLabels, LABEL } from './labels.ts';
-import { removeAll } from './resources.ts';
+import { removeAll, stopAll } from './resources.ts';
 import { SandboxChannel } from './sandbox-channel.ts';
 import { Tunnel } from './tunnel.ts';
 import { guardExec } from './container-commands.ts';
@@ -50,15 +50,22 @@ export abstract class EngineDriver<Options extends EngineOptions, C extends Cont
   readonly #children = new Set<ChildProcess>();
   readonly #channels = new Map<string, SandboxChannel>();
   readonly #pending = new Set<Promise<unknown>>();
+  #keepsContainers: boolean;
 
-  constructor(config: DriverConfig<Options>, emit: Emit) {
+  /** If it `keepsContainers`, they are only stopped until `discardData` is called, and the next start finds them again. */
+  constructor(config: DriverConfig<Options>, emit: Emit, keepsContainers = false) {
     this.config = config;
     this.engine = new Engine(config.options.engine);
     this.context = { engine: this.engine, logDir: config.logDir, emit };
     const { dir, record } = config;
-    this.labels = { ...createLabels(dir), ...(record && { [LABEL.data]: record.dataId }) };
+    this.labels = keepsContainers
+      ? createLabels(dir, record?.dataId)
+      : { ...createLabels(dir), ...(record && { [LABEL.data]: record.dataId }) };
     const id = this.labels[LABEL.id] as string;
     this.#watchdog = startEngineWatchdog(this.engine, id);
+    this.#keepsContainers = keepsContainers;
+    // Until this supervisor has claimed the cluster, the containers may belong to a concurrent one.
+    if (keepsContainers) this.#watchdog.send('done');
     const events = watchContainers(this.engine, id, (event) => {
       for (const each of this.containers.values())
         if (each.name === event.container) each.handleEvent(event);
@@ -100,14 +107,25 @@ export abstract class EngineDriver<Options extends EngineOptions, C extends Cont
     );
   }
 
+  discardData(): void {
+    this.#keepsContainers = false;
+    this.#watchdog.send('remove');
+  }
+
   /** If the engine may still be creating resources for a killed command, the watchdog stays to remove them. */
   async destroy(mayStillCreate = false): Promise<readonly string[]> {
     this.removing.abort();
     // Compose runs as a child of `docker`, so the whole process group is killed.
     for (const { pid } of this.#children) if (pid !== undefined) sendSignal(-pid, 'SIGKILL');
     await Promise.allSettled(this.#pending);
-    const leftovers = await removeAll(this.engine, `${LABEL.id}=${this.labels[LABEL.id]}`);
-    if (leftovers.length > 0 || mayStillCreate) return leftovers;
+    const label = `${LABEL.id}=${this.labels[LABEL.id]}`;
+    const leftovers = this.#keepsContainers
+      ? await stopAll(this.engine, label).then(
+          () => [],
+          ({ message }: Error) => [message],
+        )
+      : await removeAll(this.engine, label);
+    if (leftovers.length > 0 || (mayStillCreate && !this.#keepsContainers)) return leftovers;
     this.#watchdog.send('done');
     await this.#watchdog.close();
     return [];
@@ -130,6 +148,7 @@ export abstract class EngineDriver<Options extends EngineOptions, C extends Cont
   /** Runs work that creates resources. The removal waits for it, and rejects later work, whose resources would leak. */
   protected async track<T>(work: () => Promise<T>): Promise<T> {
     this.removing.signal.throwIfAborted();
+    if (this.#keepsContainers) this.#watchdog.send('stop');
     const pending = work();
     this.#pending.add(pending);
     return pending.finally(() => this.#pending.delete(pending));

@@ -7,14 +7,20 @@ import { clientEnv, type Engine } from './engine.ts';
 import { LABEL } from './labels.ts';
 
 /**
- * The watchdog's shell script. A line on stdin means that cleanup is already complete. If stdin closes without a line,
- * the parent process has died, and the script removes the leftover resources in the same order as `removeAll`. It
- * removes one container at a time, which is safe on every version of Docker.
+ * The watchdog's shell script. When stdin closes, it acts on the last line. After `done`, cleanup is already complete.
+ * After `stop`, it only stops the containers, like `stopAll`. Otherwise it removes the leftover resources in the same
+ * order as `removeAll`. It handles one container at a time, which is safe on every version of Docker.
  */
 const SCRIPT = `
 filter=$1
 shift
-read -r word && exit 0
+word=
+while read -r line; do word=$line; done
+[ "$word" = done ] && exit 0
+if [ "$word" = stop ]; then
+  for id in $("$@" ps --quiet --filter "$filter"); do "$@" stop "$id"; done
+  exit 0
+fi
 for try in 1 2 3; do
   disks=$("$@" ps --all --quiet --filter "$filter" --filter label=${LABEL.disk}) && [ -z "$disks" ] || "$@" rm --force --volumes $disks
   ids=$("$@" ps --all --quiet --filter "$filter")

@@ -9,7 +9,7 @@ import { basename } from 'node:path';
 export const LABEL = {
   /** The label that holds the cluster's name. It is set on containers, networks and volumes. */
   cluster: 'hermes.cluster',
-  /** A random id that is unique to each start of a cluster. Volumes that outlive a start have the id of their data. */
+  /** A random id that is unique to each start of a cluster. Resources that outlive a start have the id of their data. */
   id: 'hermes.id',
   /** The id of the data that a container or network has used, by which a later start finds it. */
   data: 'hermes.data',

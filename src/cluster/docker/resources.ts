@@ -4,6 +4,8 @@ import { LABEL } from './labels.ts';
 
 const CONTAINER_FORMAT = `{{.ID}}|{{.Label "${LABEL.disk}"}}|{{.Networks}}`;
 const REMOVE_TIMEOUT_MS = 30_000;
+/** A service may have a long `stop_grace_period`. */
+const STOP_TIMEOUT_MS = 600_000;
 
 /**
  * Removes all containers, networks, volumes and images with a label (`name` or `name=value`). Returns what could not be
@@ -45,6 +47,13 @@ export async function removeAll(engine: Engine, label: string): Promise<string[]
     removeKind('image', ['--force']),
   ]);
   return [...leftovers];
+}
+
+/** Stops the containers with a label one at a time, the newest first, so that each stops before those that it depends on. */
+export async function stopAll(engine: Engine, label: string): Promise<void> {
+  const list = ['ps', '--quiet', `--filter=label=${label}`];
+  for (const id of (await engine.step('list containers', list)).split('\n').filter(Boolean))
+    await engine.step('stop a container', ['stop', id], { timeoutMs: STOP_TIMEOUT_MS });
 }
 
 /**

@@ -157,10 +157,10 @@ export class Cluster {
     await this.#launch(member, 'first');
   }
 
-  /** Starts the members of a resumed cluster as after a crash, except those that had left. */
-  async startResumed(target: Target): Promise<void> {
+  /** Starts the members of a resumed cluster as after a crash, except those that had left. Services need no target. */
+  async startResumed(target: Target | undefined): Promise<void> {
     const start = async (member: Member): Promise<void> => {
-      this.configure(member.node, target);
+      if (target !== undefined) this.configure(member.node, target);
       if (this.driver.forward === undefined) await releasePorts(member.servers);
       // `restart` applies only to a member that has run before.
       if (this.left.has(member.node)) member.starts = 1;

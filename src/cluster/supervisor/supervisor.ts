@@ -201,8 +201,10 @@ export class Supervisor {
   }
 
   #writeRecord(): void {
-    const { dir, record, password } = this.#config;
+    const { dir, record, layout } = this.#config;
     if (record === undefined) return;
+    // The password of a Compose project is the user's own, so it is not stored.
+    const password = layout === undefined ? this.#config.password : undefined;
     writeRecord(dir, {
       ...record,
       state: { ...this.#cluster.state, target: this.#spec, password },
@@ -238,7 +240,8 @@ export class Supervisor {
           () => {},
           () => {},
         ),
-      resume: async () => cluster.startResumed(await this.#getTarget()),
+      resume: async () =>
+        cluster.startResumed(this.#config.layout ? undefined : await this.#getTarget()),
       keep: () => {
         this.#writeRecord();
         this.kept = true;
