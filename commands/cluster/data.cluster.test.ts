@@ -1,5 +1,5 @@
 /** No cluster command loses data, or leaves a fault or a node that does not serve, without saying so. */
-import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, expect, test } from 'vitest';
 import { stopAllClusters } from '../../src/cli/cluster/down.ts';
@@ -66,6 +66,26 @@ test('a resumption that fails keeps the data, and one of two simultaneous ones w
     expect.stringMatching(/^254 .*already running/s),
   ]);
   expect(await send(basePort + 1, 'GET k')).toBe('v');
+});
+
+test('a record that cannot be written fails the resumption with its cause (nightly)', async () => {
+  const basePort = await startWithKey('--nodes 1');
+  await interrupt('SIGTERM');
+  const obstacle = join(state.root, '.stopped/default/cluster.json.new');
+  mkdirSync(obstacle);
+  expect(await run('up')).toMatch(/^254 .*cluster\.json cannot be written/s);
+  rmSync(obstacle, { recursive: true });
+  await expectResumed(basePort);
+});
+
+test('down --all reports the saved data although another cluster fails (nightly)', async () => {
+  await startWithKey('--nodes 1');
+  const damaged = join(state.root, '.stopped/damaged');
+  mkdirSync(damaged, { recursive: true });
+  writeFileSync(join(damaged, 'cluster.json'), '');
+  const output = await run('down --all').finally(() => rmSync(damaged, { recursive: true }));
+  expect(output).toMatch(/^254 .*cannot be read/s);
+  await expectSavedKey(output, 1);
 });
 
 test('a cluster stays up for repairs if a node fails to resume (nightly)', async () => {

@@ -1,3 +1,4 @@
+import type { StopResult } from '../../src/cli/cluster/down.ts';
 import { EXIT, HermesCommand } from '../../src/cli/hermes-command.ts';
 import { Flags } from '../../src/cli/oclif.ts';
 
@@ -20,15 +21,19 @@ export default class ClusterDownCommand extends HermesCommand {
   async run(): Promise<object> {
     const { flags } = await this.parse(ClusterDownCommand);
     const { stopAllClusters, stopCluster } = await import('../../src/cli/cluster/down.ts');
-    const stopped = flags.all ? await stopAllClusters() : [await stopCluster(flags.name)];
-    if (stopped.length === 0) this.log('no cluster is running');
     const { describeSavedData } = await import('../../src/cluster/state/saved-data.ts');
-    for (const { name, left, saved, lost } of stopped) {
+    const stopped: StopResult[] = [];
+    const report = (result: StopResult): void => {
+      const { name, left, saved, lost } = result;
+      stopped.push(result);
       this.log(`✔ cluster ${name} is down`);
       if (saved !== undefined) this.log(`  ${describeSavedData(saved)}`);
       if (lost === true) this.log('  its keys were only in memory, and are lost');
       for (const resource of left) this.note(`  could not be removed: ${resource}`);
-    }
+    };
+    if (flags.all) await stopAllClusters(report);
+    else report(await stopCluster(flags.name));
+    if (stopped.length === 0) this.log('no cluster is running');
     if (stopped.some(({ left }) => left.length > 0)) process.exitCode = EXIT.internal;
     return { stopped };
   }

@@ -46,18 +46,22 @@ export async function stopCluster(name: string): Promise<StopResult> {
   return cleanupResult ?? shutDown(await requireSupervisor(name));
 }
 
-/** Stops all of this user's clusters and cleans up after crashed ones. */
-export async function stopAllClusters(): Promise<StopResult[]> {
-  const running = await listClusters();
-  const stopped: StopResult[] = await Promise.all(
-    running.map(async ({ name }) => {
-      const supervisor = await findSupervisor(name);
-      return supervisor === undefined ? { name, left: [] } : shutDown(supervisor);
-    }),
-  );
-  for (const name of listStoppedClusters()) stopped.push(await stopCluster(name));
+/** Stops all of this user's clusters and cleans up after crashed ones. The first failure is thrown only after the others are reported. */
+export async function stopAllClusters(
+  onStopped: (result: StopResult) => void = () => {},
+): Promise<void> {
+  const stopRunning = async ({ name }: { name: string }): Promise<void> => {
+    const supervisor = await findSupervisor(name);
+    onStopped(supervisor === undefined ? { name, left: [] } : await shutDown(supervisor));
+  };
+  const errors: unknown[] = [];
+  const defer = (error: unknown): void => void errors.push(error);
+  await Promise.all((await listClusters()).map((each) => stopRunning(each).catch(defer)));
+  for (const name of listStoppedClusters()) await stopCluster(name).then(onStopped, defer);
   const root = `${stateRoot()}/`;
-  return [...stopped, ...(await sweepDeadClusters(({ dir }) => dir.startsWith(root)))];
+  for (const result of await sweepDeadClusters(({ dir }) => dir.startsWith(root)))
+    onStopped(result);
+  if (errors.length > 0) throw errors[0];
 }
 
 /** Data in volumes or on other hosts is reached through a new supervisor, which starts no node. */

@@ -8,7 +8,7 @@ import { parseHost, unmapAddress } from './open-files.ts';
 
 /** The RESP error for a rejected user. */
 export const OTHER_USER_ERROR =
-  'DENIED only the user who started this server and root may connect to it';
+  'DENIED only the user who started this server and root may connect to it, and /proc/net/tcp does not show this connection as theirs';
 
 /** A closed socket has the inode 0, and may appear as root's whoever opened it, so its row does not match. */
 const OPEN_SOCKET_ROW = /^ *\d+: (\w+):(\w{4}) (\w+):(\w{4})(?: +\S+){4} +(\d+) +\d+ +[1-9]/gm;

@@ -13,6 +13,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { fileError } from '../../base/file-error.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
@@ -61,8 +62,12 @@ export function hasRecord(dir: string): boolean {
 
 export function writeRecord(dir: string, record: ClusterRecord): void {
   const path = FILES.record(dir);
-  writeFileSync(`${path}.new`, JSON.stringify(record), { mode: 0o600, flush: true });
-  renameSync(`${path}.new`, path);
+  try {
+    writeFileSync(`${path}.new`, JSON.stringify(record), { mode: 0o600, flush: true });
+    renameSync(`${path}.new`, path);
+  } catch (error) {
+    throw fileError(path, 'written', error);
+  }
 }
 
 /** Returns the record of a stopped cluster, if there is one. Throws a `UserError` if it is damaged. */

@@ -86,7 +86,7 @@ describe.each(kinds)('%s: cleanup after a kill', (kind) => {
       true,
     );
     expect(clusterNames()).toEqual([]);
-    expect(await stopAllClusters()).toEqual([]);
+    await stopAllClusters(({ name }) => expect.unreachable(name));
   });
 
   test('leaves nothing after a SIGKILL of the supervisor, even with a paused node', async () => {
@@ -98,7 +98,7 @@ describe.each(kinds)('%s: cleanup after a kill', (kind) => {
     expect(await eventually(() => findClusterProcesses(state.root).length === 0, 20_000)).toBe(
       true,
     );
-    expect(await stopAllClusters()).toEqual([]);
+    await stopAllClusters(({ name }) => expect.unreachable(name));
     expect(await eventually(() => clusterNames().length === 0, 20_000)).toBe(true);
   });
 

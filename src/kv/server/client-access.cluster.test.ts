@@ -140,6 +140,20 @@ describe.skipIf(!isRoot)('in a network namespace', () => {
     expect(await echo('127.0.0.1')).toMatch(local);
   });
 
+  test('--owner-only names the cause if the kernel does not list its sockets', async () => {
+    const hide = [
+      'unshare',
+      '--mount',
+      'sh',
+      '-c',
+      'mount -t tmpfs none /proc/$$/net && exec "$@"',
+    ];
+    const wrapper = [...inNamespace.wrapper, ...hide, 'sh'];
+    const { port, pid } = await startReplica(['--owner-only'], { wrapper });
+    const ping = [...enter(pid), 'redis-cli', '-p', String(port), 'PING'];
+    expect(await run(ping)).toMatch(/^DENIED .*\/proc\/net\/tcp/);
+  });
+
   test('--owner-only rejects another user, however its socket is bound or closed', async () => {
     const flags = ['--owner-only', '--no-protected-mode', '--drop-root'];
     const { port, pid, socket } = await startReplica(flags, { ...inNamespace, host: '127.0.0.1' });
