@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Results } from '../runner/run/results.ts';
 import { selectPassLines } from './brief-summary.ts';
-import { runLines } from './run-text.ts';
+import { describePowerLoss, runLines } from './run-text.ts';
 import { labelled, type Line } from './text.ts';
 
 const RESULTS = {
@@ -215,3 +215,21 @@ test('a fault whose nodes were all spared counts as skipped', () => {
   const faults = [{ kind: 'kill', nodes: [], counters: { spared: 1 } }] as never;
   expect(lines({ faults }).join('\n')).toContain('member; 1 more skipped to preserve the data');
 });
+
+test.each([
+  [2000, true],
+  [68_000, false],
+])(
+  'a power loss at %i ms may explain an outage that ended earlier than 50 s: %s',
+  (startMs, isNamed) => {
+    const results = {
+      valid: 'unknown',
+      why: 'No client was served for 44 s',
+      anomalies: [],
+      protocol: '',
+      stall: { startMs: 2000, lengthMs: 44_000 },
+      faults: [{ kind: 'power', bitten: true, startMs }],
+    } as unknown as Results;
+    expect(describePowerLoss(results) !== undefined).toBe(isNamed);
+  },
+);
