@@ -13,6 +13,7 @@ import {
   send,
   startWithKey,
 } from '../../src/cli/cluster/saved-data.case.ts';
+import { start } from '../../src/cli/start.case.ts';
 import { netnsSkipReason, usePrivateStateDirectory } from '../../src/cluster/lab.case.ts';
 import { findTool } from '../../src/cluster/netns/tool.ts';
 import { tryListen } from '../../src/cluster/ports.ts';
@@ -193,3 +194,14 @@ test('heal fails while kills prevent a rejoin (nightly)', { timeout: 240_000 }, 
   expect(await run('restart n1 n2')).toMatch(/^0 /);
   expect(await run('heal')).toMatch(/^0 .*1 rejoined/s);
 });
+
+test.skipIf((await netnsSkipReason()) !== undefined)(
+  'down saves the data of a kept run from its FUSE mounts (nightly)',
+  async () => {
+    const flags = '--nodes 1 --nemesis power --time-limit 2 --keep --no-report --store'.split(' ');
+    await start(['fuzz', ...flags, join(state.root, '.runs')], {}, 'bin/run.js').ended;
+    const { name, nodes } = (await listClusters())[0]!;
+    await eventually(async () => (await send(nodes[0]!.port, 'SET k v')) === 'OK');
+    await expectSavedKey(await run(`down --name ${name}`), 1);
+  },
+);

@@ -4,6 +4,7 @@ import { dirname } from 'node:path';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
 import { hasRecord } from '../../cluster/state/cluster-record.ts';
+import { copyMountedData } from '../../cluster/local/data-links.ts';
 import { getStartScript, moveDataAside } from '../../cluster/state/saved-data.ts';
 import { FILES } from '../../cluster/state/state-directory.ts';
 import { injectFault, manualFault } from '../../cluster/supervisor/faults.ts';
@@ -73,6 +74,7 @@ async function saveData(
     if (isBuiltIn) await Promise.all(nodes.filter(({ state }) => state !== 'down').map(kill));
     mkdirSync(getDataRoot(description), { recursive: true, mode: 0o700 });
     await supervisor.call('fetchData', {});
+    copyMountedData(getDataRoot(description));
     if (isBuiltIn) writeStartScript(description);
     return { saved: moveDataAside(dir) };
   } catch (error) {

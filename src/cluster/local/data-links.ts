@@ -3,7 +3,8 @@
  * directories under the same paths as the nodes. The real directories move to a subdirectory, which the namespace mounts
  * over their parent. Outside, symbolic links lead into the namespace through `/proc`.
  */
-import { readdirSync, realpathSync, renameSync, symlinkSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { existsSync, readdirSync, realpathSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import type { NodeName } from '../../base/operation.ts';
 import { makeTraversable } from '../state/data-directory.ts';
@@ -48,5 +49,21 @@ export class DataLinks {
   /** Returns the directory beneath a node's mount. Unlike the mount, it never blocks its reader during a fault. */
   getBackingDirectory(node: NodeName): string {
     return join(this.#dataRoot, REAL, node);
+  }
+}
+
+/** Replaces any links with copies of the directories, whose metadata exists only while they are mounted. The nodes must be down. */
+export function copyMountedData(dataRoot: string): void {
+  if (!existsSync(join(dataRoot, REAL))) return;
+  const copy = join(dataRoot, '.copy');
+  for (const entry of readdirSync(dataRoot, { withFileTypes: true })) {
+    const link = join(dataRoot, entry.name);
+    // The link of a removed node dangles.
+    if (!entry.isSymbolicLink() || !existsSync(link)) continue;
+    rmSync(copy, { recursive: true, force: true });
+    execFileSync('cp', ['-a', '--', `${link}/.`, copy], { stdio: 'pipe' });
+    rmSync(link);
+    renameSync(copy, link);
+    rmSync(join(dataRoot, REAL, entry.name), { recursive: true });
   }
 }
