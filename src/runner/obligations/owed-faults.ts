@@ -15,6 +15,8 @@ export interface OwedFault {
   readonly origin: 'named' | 'drawn' | 'default';
   /** If the runtime cannot inject the fault, the reason and the remedy. */
   readonly unsupported?: string;
+  /** If the plan has no time for the fault, the flag that would provide it. */
+  readonly remedy?: string;
 }
 
 export interface FaultEffect {
@@ -171,7 +173,7 @@ function describeNeed(same: readonly OwedFault[], effects: readonly FaultEffect[
     isRequested,
     isSupported: unsupported === undefined,
     error: (miss ?? effects.find((each) => each.error))?.error ?? forced?.details?.[0],
-    remedy: unsupported ?? suggestRemedy(effects),
+    remedy: unsupported ?? same.find(({ remedy }) => remedy)?.remedy ?? suggestRemedy(effects),
   };
 }
 

@@ -155,3 +155,10 @@ test.each([
   }
   expect(formatRepeatCommand(setup.request, 1)).toContain(nemesis);
 });
+
+test('a run that is too small for a power loss names the flag that would add one', async () => {
+  const { request, context } = await prepareTest({ runtime: 'process', ops: 500 });
+  const { owedFaults = [] } = makePlan(request, 1, context);
+  const [unmet] = findMissingFaults(owedFaults, []).filter(({ name }) => name === 'power');
+  expect(unmet?.remedy).toMatch(/--ops 2000$/);
+});

@@ -90,11 +90,16 @@ export function planNemesis(request: PlanRequest, planning: FaultPlanning): Draw
     }),
   };
   const isUsual = preset === undefined || preset === 'classic';
+  // Another seed would not add the episodes, which include the power loss.
+  const remedy = episodes ? `it is part of the episodes, and ${episodes}` : undefined;
   const wanted = [
     ...faults.usable
       .filter(({ swarm }) => isUsual && !swarm)
       .map(({ kind }): OwedFault => ({ kind, origin: 'default' })),
-    ...owePowerLoss(words, request, nodes, planning),
+    ...owePowerLoss(words, request, nodes, planning).map((owed) => ({
+      ...owed,
+      ...given({ remedy }),
+    })),
   ];
   const hasOnlyOthers = others.length > 0 && faults.words[0] === 'none';
   return {
