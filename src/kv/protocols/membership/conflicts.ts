@@ -39,7 +39,7 @@ export function areConflicting(a: View, b: View): boolean {
   );
 }
 
-/** Reports whether a message must be ignored because its sender has a conflicting view. The sender is told of this one. */
+/** Reports whether a message must be ignored because its sender has a conflicting view. The sender receives this one in response. */
 export function isFromConflictingPeer(
   { s, out }: MembershipStep,
   from: NodeRef,
