@@ -332,7 +332,7 @@ describe('masking', () => {
         const found = JSON.stringify(events).match(/lease-\d+/);
         return {
           valid: false as const,
-          anomalies: [{ type: 'quote', why: `Saw ${found}.`, operations: [] }],
+          anomalies: [{ type: found ? 'quote' : 'absent', why: `Saw ${found}.`, operations: [] }],
         };
       },
     };

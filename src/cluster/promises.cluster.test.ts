@@ -244,7 +244,7 @@ describe('protocol guarantees', () => {
     for (const node of ['n2', 'n3']) {
       expect((await lab.status(node))?.vote).toBe('lost');
       await expect(resetNode(lab.name, node, WATCH)).rejects.toThrow(
-        /cannot restore the voting rights.*take it in/,
+        /cannot vote yet.*needs a majority of the other acceptors/,
       );
     }
     await lab.reset();

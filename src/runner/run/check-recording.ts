@@ -1,4 +1,5 @@
 /** Checks the history of a run that has just ended. */
+import { isDeepStrictEqual } from 'node:util';
 import { runInNewContext } from 'node:vm';
 import { locateException } from '../../base/modules/user-exception.ts';
 import { redactValue } from '../../base/secrets.ts';
@@ -24,6 +25,11 @@ interface RunToCheck extends Pick<RunToRecord, 'setup' | 'directory'> {
 /** The limits for an in-process check, which has no worker that could be terminated. */
 const IN_MEMORY: Limits = { steps: 5_000_000 };
 
+function listFindings(verdict: Verdict): unknown {
+  if (verdict.valid !== false) return verdict.valid;
+  return new Set(verdict.anomalies.map(({ type }) => type));
+}
+
 /**
  * Prefers the verdict on the masked history, because evidence may truncate a secret beyond recognition. Masks preserve only
  * equality, so a check that looks inside a value may need the real one. The stored history then says so.
@@ -35,7 +41,7 @@ export async function checkRecording(recording: Recording, run: RunToCheck): Pro
   const isObserved = history.observer !== undefined && !hasCustomChecks(history.header);
   if (unmasked === undefined || isObserved) return verdict;
   const real = checkInThisThread(unmasked, run.setup.context.workload, run.options.check);
-  if (real.valid === verdict.valid) return verdict;
+  if (isDeepStrictEqual(listFindings(real), listFindings(verdict))) return verdict;
   const marked = { ...history, header: { ...history.header, dependsOnSecrets: true } };
   await attempts.try('marking the history', () =>
     writeAtomically(run.directory.history, formatRecording(marked)),
