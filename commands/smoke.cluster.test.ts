@@ -1,12 +1,15 @@
 /** The real-cluster test that `npm test` runs: the README's first command, on the build. */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
+import { afterAll, expect, test, vi } from 'vitest';
 import { start } from '../src/cli/start.case.ts';
 
 // Socket paths have a short length limit, so this is not the usual temporary directory.
 const directory = mkdtempSync('/tmp/hermes-smoke-');
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
+
+// Each episode waits for five replicas to recover, which share the cores with the unit tests.
+vi.setConfig({ testTimeout: 240_000 });
 
 test('a run with the default faults is valid and prints a short summary', async () => {
   const args = ['fuzz', '--seed', '1', '--store', join(directory, 'runs')];
