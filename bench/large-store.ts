@@ -1,7 +1,7 @@
 /**
  * Measures how a compaction and a joining node disturb three real replicas with a million keys of 100 bytes. It exits with
  * 1 if either causes an election or an eviction, or leaves less than a third of the rate of writes. It also measures the
- * recovery from a crash of all replicas, for Hermes and CRAQ when their logs are longest.
+ * recovery from a crash of all replicas, for Hermes and CRAQ when their logs are longest, and the restart of one of theirs.
  *
  *     node bench/large-store.ts [--only raft,zab] [--keys 1000000] [--clients 12]
  */
@@ -28,6 +28,7 @@ const { values: flags } = parseArgs({
 const KEYS = Number(flags.keys);
 const VALUE = 'v'.repeat(100);
 const PIPELINE_KEYS = 1000;
+const MISSED_KEYS = 100;
 const BASELINE_MS = 3000;
 const TIMEOUT_MS = 90_000;
 const POLL_MS = 20;
@@ -149,6 +150,25 @@ async function measureRecovery(
   return seconds;
 }
 
+/** Restarts one replica, which misses a few writes, and describes its time to serve and what the others sent meanwhile. */
+async function measureRestart(servers: Servers, { ports }: Server): Promise<string> {
+  const [first, second, restarted] = ports as [number, number, number];
+  const readStatus = async (port: number): Promise<NodeStatus> =>
+    JSON.parse(await ask(port, 'HERMES STATUS')) as NodeStatus;
+  const countSent = async (): Promise<number> =>
+    (await Promise.all([first, second].map(readStatus))).reduce(
+      (sum, { counters }) => sum + (counters['bytesSent'] as number),
+      0,
+    );
+  const sentBefore = await countSent();
+  const startMs = performance.now();
+  await Promise.all([servers.restart([restarted], 'SIGKILL'), fill(first, MISSED_KEYS)]);
+  await eventually(async () => (await readStatus(restarted)).state === 'serving');
+  const seconds = (performance.now() - startMs) / 1000;
+  const share = ((await countSent()) - sentBefore) / (KEYS * VALUE.length);
+  return `${seconds.toFixed(1)} s, ${(100 * share).toFixed(2)}% of the data sent`;
+}
+
 async function measureJoin(servers: Servers, server: Server): Promise<Phase> {
   const port = await servers.addReplica(server);
   await using admin = await Connection.open(port);
@@ -187,12 +207,14 @@ async function run(protocol: string): Promise<void> {
   const endMs = performance.now() + BASELINE_MS;
   const baseline = await measure(server, () => performance.now() >= endMs);
   const recoverySeconds = await measureRecovery(servers, server, protocol);
+  const restart = HAS_DATA_LOG.has(protocol) ? await measureRestart(servers, server) : undefined;
   const joining = await measureJoin(servers, server);
   console.log(`${protocol}, ${count(KEYS)} keys, load average ${loadavg()[0]?.toFixed(1)}`);
   report('baseline', baseline, baseline);
   report('compaction', compaction, baseline);
   report('join', joining, baseline);
   console.log(`  recovery   ${recoverySeconds.toFixed(1)} s`);
+  if (restart !== undefined) console.log(`  restart    ${restart}`);
 }
 
 for (const protocol of flags.only.split(',')) await run(protocol);
