@@ -606,8 +606,8 @@ sometimes
 The kind of assertion that must hold for at least one observation. It confirms that the run reached a case that the test is meant to cover, such as a rejected request. If it never holds, the verdict is unknown.
 sometimes: { 'a request is rejected': ({ failed }) => failed.length > 0 }
 
-stale read, lost write, divergent reads
-Forms of a nonlinearizable history. A stale read misses a write that completed before the read began. The write is lost if a later update was applied to a state without it, if it stays invisible until the end on every node that serves, or if it is never seen after a crash of all nodes. Divergent reads return two lists, neither of which is a prefix of the other.
+stale read, lost write, divergent reads, unclassified
+Forms of a nonlinearizable history. A stale read misses a write that completed before the read began. The write is lost if a later update was applied to a state without it, if it stays invisible until the end on every node that serves, or if it is never seen after a crash of all nodes. Divergent reads return two lists, neither of which is a prefix of the other. Any other form is unclassified.
 write 9 → ok     read → 4   ✘ stale read     read → 9
 
 stall
