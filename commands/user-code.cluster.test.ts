@@ -56,7 +56,9 @@ test('the command reports an exception with its line', async () => {
 });
 
 test('a misspelled member is named in the summary', async () => {
-  const { stdout } = await run(...SIM, '--workload', workload('typo', 'updat() {}, helper: 1'));
+  // The faults would outlast these few operations, and the reason for the weak pass would displace the note.
+  const file = workload('typo', 'updat() {}, helper: 1');
+  const { stdout } = await run(...SIM, '--nemesis', 'none', '--workload', file);
   expect(stdout).toMatch(/"updat" of the\s+workload\s+is\s+ignored;\s+did\s+you\s+mean\s+"update"/);
   expect(stdout).not.toContain('helper');
 });
