@@ -51,6 +51,10 @@ async function ask(port: number, line: string): Promise<string> {
   return await client.command(line);
 }
 
+async function readStatus(port: number): Promise<NodeStatus> {
+  return JSON.parse(await ask(port, 'HERMES STATUS')) as NodeStatus;
+}
+
 /** Sets the keys in turn, and repeats a pipeline after an error, because a busy machine may cause an election. */
 async function fill(port: number, keys: number, isDone = (): boolean => false): Promise<void> {
   await using client = await Connection.open(port);
@@ -68,9 +72,8 @@ async function fill(port: number, keys: number, isDone = (): boolean => false): 
 
 /** Returns a text that changes with every election, and whenever one of the three replicas is evicted. */
 async function describeLeadership({ ports }: Server): Promise<string> {
-  const statuses = await Promise.all(ports.map((port) => ask(port, 'HERMES STATUS')));
+  const statuses = await Promise.all(ports.map(readStatus));
   return statuses
-    .map((text) => JSON.parse(text) as NodeStatus)
     .map(({ incarnation, leader, facts = {} }) =>
       [incarnation, leader, facts['term'], facts['ballot'], facts['in epoch']].join(),
     )
@@ -153,8 +156,6 @@ async function measureRecovery(
 /** Restarts one replica, which misses a few writes, and describes its time to serve and what the others sent meanwhile. */
 async function measureRestart(servers: Servers, { ports }: Server): Promise<string> {
   const [first, second, restarted] = ports as [number, number, number];
-  const readStatus = async (port: number): Promise<NodeStatus> =>
-    JSON.parse(await ask(port, 'HERMES STATUS')) as NodeStatus;
   const countSent = async (): Promise<number> =>
     (await Promise.all([first, second].map(readStatus))).reduce(
       (sum, { counters }) => sum + (counters['bytesSent'] as number),
