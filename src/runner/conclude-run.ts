@@ -18,6 +18,7 @@ import { readLogExcerpt } from './run/log-excerpt.ts';
 import { explainVerdict } from './run/start-hints.ts';
 import { redactLogs } from '../history/log-files.ts';
 import { logTails } from './run/run-logs.ts';
+import { listFaultsUnderLoad } from './run/run-record.ts';
 import { distortsWaits } from '../nemesis/kinds/clock.ts';
 import { checkNodeLogs } from '../checkers/analyze/node-logs.ts';
 import { formatRepeatCommand } from './plan/plan-request.ts';
@@ -130,11 +131,7 @@ export async function concludeRun(
     serverCommand: opened?.system.serverCommand,
     untested:
       verdict.valid === true
-        ? listUntestedFaults(
-            plan,
-            [...runRecord.faults, ...(runRecord.manualFaults ?? [])],
-            context,
-          )
+        ? listUntestedFaults(plan, listFaultsUnderLoad(runRecord), context)
         : undefined,
   });
   const needsReplay =
@@ -171,10 +168,7 @@ function decideVerdict(
     mustServe: mustServe(plan),
     ...fromLogs,
     services: plan.services,
-    outage: findLongOutage(plan, history.events, [
-      ...runRecord.faults,
-      ...(runRecord.manualFaults ?? []),
-    ]),
+    outage: findLongOutage(plan, history.events, listFaultsUnderLoad(runRecord)),
     outlastMs: plan.outlastMs,
     // With one operation per key, the user relies on the faults alone.
     needsContention:

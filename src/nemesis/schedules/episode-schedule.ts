@@ -245,7 +245,7 @@ function addInserted(
   { nodes, restarts }: EpisodeOptions,
 ): Action[][] {
   const { inserted, isLimited } = plan;
-  const afterRequired = 1 + episodes.findLastIndex((each) => each.some((one) => one.isRequired));
+  const afterRequired = findEndOfRequired(episodes);
   const all = episodes.toSpliced(afterRequired, 0, ...inserted.map(toActions));
   const crashes = restarts || isCovered({ kind: 'power', shape: 'all' }, [], plan);
   if (!isFirst || !crashes || !shapes.some((shape) => shape.kind === 'kill')) return all;
@@ -266,6 +266,11 @@ function addInserted(
   return all;
 }
 
+/** Returns the index that follows the last episode with a required action. */
+function findEndOfRequired(episodes: readonly (readonly Action[])[]): number {
+  return 1 + episodes.findLastIndex((each) => each.some((one) => one.isRequired));
+}
+
 /**
  * A node that restarts alone is repaired by the others, so only a crash of all nodes shows whether it trusts its files.
  * The episode comes late, because a damaged node may stop serving.
@@ -282,7 +287,7 @@ function addDamage(
   // No node reports its data during the crash, so the episode relies on its wait for the system to settle.
   const params = { ...drawn.params, survivors: 0 };
   const fault = { ...drawn, params, forNs: options.failoverNs };
-  const afterRequired = 1 + episodes.findLastIndex((each) => each.some((one) => one.isRequired));
+  const afterRequired = findEndOfRequired(episodes);
   const index = isLimited ? Math.max(afterRequired, Math.ceil(episodes.length / 3)) : Infinity;
   return episodes.toSpliced(index, 0, [{ fault, name: DAMAGE_IN_OUTAGE }]);
 }

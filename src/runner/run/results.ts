@@ -9,7 +9,7 @@ import { type Fault, hasHandovers, nameKind } from '../../nemesis/fault.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { RunDirectory } from '../../history/store.ts';
 import { type ExitGroup, groupExits, listLostHosts, type LostHost } from './excused-exits.ts';
-import type { RunRecord } from './run-record.ts';
+import { listFaultsUnderLoad, type RunRecord } from './run-record.ts';
 import type { StepCoverage } from '../../nemesis/step-coverage.ts';
 import { type FaultRecord, formatFaultRecord, measureFaultMs } from './fault-record.ts';
 import { countEpisodes, type EpisodeResults, findDefaultsNs } from './episodes.ts';
@@ -233,7 +233,7 @@ export function makeResults(parts: ResultParts): Results {
   const isOnLiveHost = ({ node = '' }: { readonly node?: NodeName }): boolean =>
     !lostNodes.includes(node);
   const { tally, tour } = runRecord;
-  const underLoad = [...runRecord.faults, ...(runRecord.manualFaults ?? [])];
+  const underLoad = listFaultsUnderLoad(runRecord);
   const faults = [...underLoad, ...(tour?.faults ?? [])];
   // The tour abandons reads and leaves nodes without requests, so it would distort the outages.
   const tourNs = tour?.faults[0]?.startNs ?? Infinity;

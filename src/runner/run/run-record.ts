@@ -142,3 +142,8 @@ export interface RunRecord {
   readonly obligations?: readonly Obligation[];
   readonly evidence?: readonly Evidence[];
 }
+
+/** Lists the planned and the manual faults. Those of the tour follow the load. */
+export function listFaultsUnderLoad({ faults, manualFaults = [] }: RunRecord): FaultRecord[] {
+  return [...faults, ...manualFaults];
+}

@@ -1,4 +1,5 @@
 /** The membership events that a replica logs at the default level: view changes, lease changes and outages. */
+import { capitalize } from '../../../base/format.ts';
 import { nodeName } from '../../../base/node-name.ts';
 import type { NodeId, NodeRef } from '../../../base/operation.ts';
 import type { ProtocolEvent } from '../machine.ts';
@@ -86,10 +87,6 @@ function describeRemedy(log: Outage['log']): string {
       ? `This one was last complete in epoch ${log.epoch}.`
       : 'This one is not known to be complete.';
   return `choose the directory whose log is the most recent, and ${FORCED_RECOVERY}. ${own}`;
-}
-
-function capitalize(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
 function formatNodes(ids: readonly NodeId[]): string {
