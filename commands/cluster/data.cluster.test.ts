@@ -195,6 +195,7 @@ test('heal fails while kills prevent a rejoin (nightly)', { timeout: 240_000 }, 
   expect(await run('heal')).toMatch(/^0 .*1 rejoined/s);
 });
 
+// The FUSE mounts are made in the cluster's own namespaces.
 test.skipIf((await netnsSkipReason()) !== undefined)(
   'down saves the data of a kept run from its FUSE mounts (nightly)',
   async () => {

@@ -139,6 +139,7 @@ export interface ControlCalls {
   awaitReadiness: { args: { ms: number }; result: void };
   /** Restarts a node with its existing data. Returns false if it is already running. */
   restart: { args: { node: NodeName }; result: boolean };
+  /** Restarts a node that has crashed, once no fault keeps it down. */
   restartWhenFree: { args: { node: NodeName }; result: void };
   /** Sends the caller the events of the manual faults that are already active. */
   repeatManualFaults: { args: object; result: void };

@@ -1,5 +1,5 @@
 /**
- * The invariants on which durability rests: any full member could recover alone from its synced records, and no log loses an
+ * The invariants that durability requires: any full member could recover alone from its synced records, and no log loses an
  * update that it has held (P-9).
  */
 import { nodeName } from '../../base/node-name.ts';

@@ -25,7 +25,8 @@ interface RunToCheck extends Pick<RunToRecord, 'setup' | 'directory'> {
 /** The limits for an in-process check, which has no worker that could be terminated. */
 const IN_MEMORY: Limits = { steps: 5_000_000 };
 
-function listFindings(verdict: Verdict): unknown {
+/** Returns the part of a verdict that masking must not change. */
+function summarizeVerdict(verdict: Verdict): Verdict['valid'] | Set<string> {
   if (verdict.valid !== false) return verdict.valid;
   return new Set(verdict.anomalies.map(({ type }) => type));
 }
@@ -41,7 +42,7 @@ export async function checkRecording(recording: Recording, run: RunToCheck): Pro
   const isObserved = history.observer !== undefined && !hasCustomChecks(history.header);
   if (unmasked === undefined || isObserved) return verdict;
   const real = checkInThisThread(unmasked, run.setup.context.workload, run.options.check);
-  if (isDeepStrictEqual(listFindings(real), listFindings(verdict))) return verdict;
+  if (isDeepStrictEqual(summarizeVerdict(real), summarizeVerdict(verdict))) return verdict;
   const marked = { ...history, header: { ...history.header, dependsOnSecrets: true } };
   await attempts.try('marking the history', () =>
     writeAtomically(run.directory.history, formatRecording(marked)),

@@ -122,7 +122,7 @@ export function measureFaultMs({ fault, startNs, endNs }: FaultRecord): number {
   return Math.round(Math.min(endNs - startNs, isLongOutage(fault) ? fault.forNs : Infinity) / 1e6);
 }
 
-/** A fault that hit an idle system does not count, unless it has changed a node's files or build, on which other rules depend. */
+/** A fault that hit an idle system counts as ineffective. File damage and upgrades are exempt, because other rules depend on their lasting effects. */
 export function discountIdle(record: FaultRecord): FaultRecord {
   const isLasting = record.fault.kind === 'corrupt' || record.fault.kind === 'upgrade';
   return record.idle && !isLasting ? { ...record, bitten: false } : record;

@@ -88,7 +88,7 @@ export function findOutage(
   return { fromNs, lengthMs: outageMs, fault: nearest && formatFaultRecord(nearest, plan.nodes) };
 }
 
-/** This test spares almost every run the measurement of its outages. */
+/** Returns whether no response arrived for this long. Few runs have such a gap, and only those need the costlier measurement. */
 function hasSilence(events: readonly HistoryEvent[], ns: number): boolean {
   let servedNs = 0;
   for (const event of events) {

@@ -208,7 +208,7 @@ export function considerProposal(
 function mayProposeNow({ s, nowUs }: MembershipStep, wantSinceUs: number): boolean {
   const { suspectUs, stepUs } = s.config.timing;
   const isNodeAlive = (id: NodeId): boolean => isAlive(s.detector, id, nowUs, suspectUs);
-  // A node that is about to exit might not announce the view that it has got chosen.
+  // A node that is about to exit might do so before it announces that its proposal was chosen.
   const mayPropose = (id: NodeId): boolean =>
     isNodeAlive(id) && s.detector.peers.get(id)?.last.stopping !== true;
   // A member that has restarted goes last, because only the others know whether to replace it at once (V-5).
