@@ -27,7 +27,7 @@ const PURE = [
   'src/checkers/**',
   'src/nemesis/**',
   'src/cluster/{exits,roles,wire}/**',
-  'src/runner/{clients,obligations}/**',
+  'src/runner/{clients,requirements}/**',
   'src/search/trials/{classify-trial,explicit-plan,symptom}.ts',
   'src/search/hunt/{classify-run,draw-request,draw-round,hunt-tally,hunt-verdict}.ts',
   'src/kv/{codec,protocols,resp,scene,sim,table,trace}/**',

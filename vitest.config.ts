@@ -32,7 +32,8 @@ const NEEDS_ISOLATION = [
   'src/history/{log-writer,scratch-file}',
   'src/kv/{bugs/finding-arguments,server/{client-server,response-delay},sim/large-store}',
   'src/report/markdown/bug-report',
-  'src/runner/{run/{background-maintenance,log-times,conditions/reactions},setup/test-setup}',
+  'src/runner/run/{episodes/background-maintenance,faults/conditions/reactions,logs/log-times}',
+  'src/runner/setup/test-setup',
   'src/search/hunt/hunt-loop',
   'targets/{shared/retry,url/*}',
 ].map((name) => `${name}.test.ts`);

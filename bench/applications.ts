@@ -25,7 +25,7 @@ import { findTrace, type Trace } from '../src/checkers/steps/step-events.ts';
 import { parseHistory } from '../src/history/read.ts';
 import { parseSeeds } from '../src/runner/fuzz-batch.ts';
 import type { Plan } from '../src/runner/plan/plan.ts';
-import type { Results } from '../src/runner/run/results.ts';
+import type { Results } from '../src/runner/run/results/results.ts';
 
 interface Variant {
   /** The path of the test file, without `.hermes.ts`. */

@@ -18,7 +18,7 @@ import { checkHistory } from '../src/checkers/check.ts';
 import { parseHistory } from '../src/history/read.ts';
 import type { Finding } from '../src/search/findings/finding.ts';
 import { getFinding, FINDINGS, isReproduced } from '../src/kv/bugs/findings.ts';
-import type { Results } from '../src/runner/run/results.ts';
+import type { Results } from '../src/runner/run/results/results.ts';
 
 interface FindingRun {
   readonly seen: Results;

@@ -27,7 +27,7 @@ import { plural } from '../src/base/format.ts';
 import { mapConcurrently } from '../src/base/map-concurrently.ts';
 import { getSignature } from '../src/checkers/signature.ts';
 import type { RecipeReport } from '../src/search/diagnosis/diagnosis-result.ts';
-import { readDocument, readResults } from '../src/runner/run/read-run.ts';
+import { readDocument, readResults } from '../src/runner/run/results/read-run.ts';
 import type { ShrinkResult } from '../src/search/shrink/shrink-result.ts';
 import {
   type Command,

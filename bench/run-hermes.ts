@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { migrateHunt } from '../src/search/hunt/migrate-hunt.ts';
-import { readDocument } from '../src/runner/run/read-run.ts';
+import { readDocument } from '../src/runner/run/results/read-run.ts';
 import type { RecipeReport } from '../src/search/diagnosis/diagnosis-result.ts';
 import type { HuntResult } from '../src/search/hunt/hunt-result.ts';
 

@@ -1,6 +1,6 @@
 /** Formats the results of a soak test as tables of verdicts by seed and faults by kind. */
 import { count, duration } from '../src/base/format.ts';
-import type { FaultResult } from '../src/runner/run/results.ts';
+import type { FaultResult } from '../src/runner/run/results/results.ts';
 
 /** The result of one run. */
 export interface SoakRow {

@@ -9,7 +9,7 @@ import { start } from '../src/cli/start.case.ts';
 import { surveySystem } from '../src/search/hunt/search-space.ts';
 import { makePlan } from '../src/runner/plan/make-plan.ts';
 import { prepareTest } from '../src/extensions/extensions.ts';
-import { readRun } from '../src/runner/run/read-run.ts';
+import { readRun } from '../src/runner/run/results/read-run.ts';
 import { restoreSetup } from '../src/extensions/extensions.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 import { simulatePlan } from '../src/kv/simulate/simulate-plan.ts';

@@ -5,7 +5,7 @@ import {
   fuzzStore,
   HALVES,
   WITHOUT_FUSE,
-} from '../src/runner/run/defect-table.case.ts';
+} from '../src/runner/run/fixtures/defect-table.case.ts';
 
 test.each(HALVES[1] ?? [])(
   'the store with %s gets the right verdict despite %s',

@@ -8,7 +8,8 @@ import type { HuntResult } from '../src/search/hunt/hunt-result.ts';
 
 const dir = testDirectory();
 const env = { CI: '1', HERMES_STATE: join(dir, 'state') };
-const DEFECTIVE = new URL('../src/runner/run/defective-target.case.ts', import.meta.url).pathname;
+const DEFECTIVE = new URL('../src/runner/run/fixtures/defective-target.case.ts', import.meta.url)
+  .pathname;
 
 /** Returns the flags for a correct target with these further members, which can refer to it as `base`. */
 function writeTarget(name: string, members: string): string[] {

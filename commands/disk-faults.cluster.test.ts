@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { start } from '../src/cli/start.case.ts';
 import { probeLocalMachine } from '../src/cluster/local/machine-support.ts';
-import type { Results } from '../src/runner/run/results.ts';
+import type { Results } from '../src/runner/run/results/results.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 
 const dir = testDirectory();

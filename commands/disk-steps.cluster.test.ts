@@ -11,7 +11,7 @@ import { dockerSkipReason } from '../src/cluster/lab.case.ts';
 import { probeLocalMachine } from '../src/cluster/local/machine-support.ts';
 import { findProgram } from '../src/cluster/target/find-program.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
-import type { Results } from '../src/runner/run/results.ts';
+import type { Results } from '../src/runner/run/results/results.ts';
 import { SERVER } from '../src/cli/log-store.case.ts';
 import postgres from '../targets/postgres.ts';
 

@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { interruptAt, start } from '../src/cli/start.case.ts';
 import { probeLocalMachine } from '../src/cluster/local/machine-support.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
-import type { Results } from '../src/runner/run/results.ts';
+import type { Results } from '../src/runner/run/results/results.ts';
 import { listTargets } from '../src/runner/setup/target-list.ts';
 import { loadTarget } from '../src/runner/setup/user-modules.ts';
 import type { HuntResult } from '../src/search/hunt/hunt-result.ts';

@@ -8,7 +8,7 @@ import { findDescendants } from '../src/cluster/local/process-tree.ts';
 import { readExactRecord } from '../src/extensions/exact/exact-record.ts';
 import { runGuest } from '../src/extensions/exact/run-guest.ts';
 import { snapshotName } from '../src/extensions/exact/snapshot-cache.ts';
-import type { Results } from '../src/runner/run/results.ts';
+import type { Results } from '../src/runner/run/results/results.ts';
 import { isAlive } from '../src/history/spool.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 

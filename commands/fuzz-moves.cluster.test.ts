@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { start } from '../src/cli/start.case.ts';
 import type { Plan } from '../src/runner/plan/plan.ts';
-import type { Results } from '../src/runner/run/results.ts';
+import type { Results } from '../src/runner/run/results/results.ts';
 
 // Socket paths have a short length limit, so this is not the usual temporary directory.
 const directory = mkdtempSync('/tmp/hermes-moves-');

@@ -22,7 +22,8 @@ const BUGGY =
 const SIGNATURES = ['nonlinearizable: lost write', 'nonlinearizable: stale read'];
 
 function writeTarget(name: string, members: string): string {
-  const source = new URL('../src/runner/run/defective-target.case.ts', import.meta.url).pathname;
+  const source = new URL('../src/runner/run/fixtures/defective-target.case.ts', import.meta.url)
+    .pathname;
   const imports = `import { defectiveTarget } from ${JSON.stringify(source)};`;
   writeFileSync(join(dir, name), `${imports} export default { ${members} };`);
   return join(dir, name);

@@ -31,7 +31,7 @@ import { surveyDeployment } from '../src/cluster/kubernetes/survey.ts';
 import { usePrivateStateDirectory } from '../src/cluster/lab.case.ts';
 import { runTool } from '../src/cluster/netns/tool.ts';
 import { withSupervisor } from '../src/cluster/supervisor/with-supervisor.ts';
-import type { Results } from '../src/runner/run/results.ts';
+import type { Results } from '../src/runner/run/results/results.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 
 const state = usePrivateStateDirectory();

@@ -24,7 +24,7 @@ import {
 import { REDIS, toStatefulSet, withObject } from '../src/cluster/kubernetes/manifests.case.ts';
 import { usePrivateStateDirectory } from '../src/cluster/lab.case.ts';
 import { findTool } from '../src/cluster/netns/tool.ts';
-import type { Results } from '../src/runner/run/results.ts';
+import type { Results } from '../src/runner/run/results/results.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 
 const state = usePrivateStateDirectory();

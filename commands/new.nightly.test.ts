@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, expect, test } from 'vitest';
 import { usePrivateStateDirectory } from '../src/cluster/lab.case.ts';
-import type { Results } from '../src/runner/run/results.ts';
+import type { Results } from '../src/runner/run/results/results.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 
 const LAUNCHER = fileURLToPath(new URL('../bin/run.js', import.meta.url));

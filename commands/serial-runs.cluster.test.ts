@@ -10,7 +10,7 @@ import { start } from '../src/cli/start.case.ts';
 import { usePrivateStateDirectory } from '../src/cluster/lab.case.ts';
 import type { Test } from '../src/extensions/test-file/test.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
-import type { Results } from '../src/runner/run/results.ts';
+import type { Results } from '../src/runner/run/results/results.ts';
 
 const root = testDirectory();
 const state = usePrivateStateDirectory();

@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { start } from '../src/cli/start.case.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
-import type { Results } from '../src/runner/run/results.ts';
-import { KNOWN_CRASH } from '../src/runner/run/switched-store.case.ts';
+import type { Results } from '../src/runner/run/results/results.ts';
+import { KNOWN_CRASH } from '../src/runner/run/fixtures/switched-store.case.ts';
 
 const dir = testDirectory();
 const store = join(dir, 'histories');
 const env = { CI: '1', HERMES_STATE: join(dir, 'state') };
-const TARGET = '--target src/runner/run/switched-store.case.ts';
+const TARGET = '--target src/runner/run/fixtures/switched-store.case.ts';
 const FUZZ = `fuzz ${TARGET} --seed 1`;
 
 const begin = (line: string) => start([...line.split(' '), '--store', store], env);

@@ -6,7 +6,7 @@ import { afterAll, describe, expect, test } from 'vitest';
 import { interruptAt, start } from '../src/cli/start.case.ts';
 import { usePrivateStateDirectory } from '../src/cluster/lab.case.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
-import type { Results } from '../src/runner/run/results.ts';
+import type { Results } from '../src/runner/run/results/results.ts';
 
 const root = testDirectory();
 const state = usePrivateStateDirectory();

@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { selectVariants } from '../src/base/cases.case.ts';
-import type { Results } from '../src/runner/run/results.ts';
+import type { Results } from '../src/runner/run/results/results.ts';
 import { dockerSkipReason } from '../src/cluster/lab.case.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 import { listTargets } from '../src/runner/setup/target-list.ts';

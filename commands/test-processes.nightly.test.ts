@@ -11,7 +11,7 @@ import { usePrivateStateDirectory } from '../src/cluster/lab.case.ts';
 import { processState, sendSignal } from '../src/cluster/local/node-process.ts';
 import { freePorts, LOOPBACK } from '../src/cluster/ports.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
-import type { Results } from '../src/runner/run/results.ts';
+import type { Results } from '../src/runner/run/results/results.ts';
 
 const root = testDirectory();
 const state = usePrivateStateDirectory();

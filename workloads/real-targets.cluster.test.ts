@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import { selectVariants } from '../src/base/cases.case.ts';
 import { checkFile } from '../src/checkers/analyze/check-in-worker.ts';
 import { start } from '../src/cli/start.case.ts';
-import type { Results } from '../src/runner/run/results.ts';
+import type { Results } from '../src/runner/run/results/results.ts';
 import { findProgram } from '../src/cluster/target/find-program.ts';
 import { testDirectory } from '../src/history/directory.case.ts';
 import nats from '../targets/nats.ts';

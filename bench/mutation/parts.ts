@@ -24,9 +24,9 @@ export const PARTS: Readonly<Record<string, Part>> = {
     tests: ['src/checkers/{properties,assertions}/*verify.test.ts'],
   },
   // The tests of `obligation.test.ts` plan whole runs, which takes too long for each mutant.
-  obligations: {
-    sources: ['src/runner/obligations/*.ts'],
-    tests: ['src/runner/obligations/!(obligation).test.ts'],
+  requirements: {
+    sources: ['src/runner/requirements/*.ts'],
+    tests: ['src/runner/requirements/!(requirement).test.ts'],
   },
   comparator: {
     sources: ['src/checkers/serial/!(difference-text).ts'],

@@ -2,7 +2,7 @@
 import { globSync, readFileSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { getSignature } from '../../src/checkers/signature.ts';
-import type { Results } from '../../src/runner/run/results.ts';
+import type { Results } from '../../src/runner/run/results/results.ts';
 import type { FailureGroup, HuntResult } from '../../src/search/hunt/hunt-result.ts';
 import { readHunt, startHermes, watch } from '../run-hermes.ts';
 import type { ReleasedBug } from './bugs.ts';

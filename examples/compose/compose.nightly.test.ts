@@ -12,7 +12,7 @@ import { composeSkipReason } from '../../src/cluster/compose/lab.case.ts';
 import { resolveEngine } from '../../src/cluster/docker/engine.ts';
 import { systemImage } from '../../src/cluster/docker/image/system-image.ts';
 import { usePrivateStateDirectory } from '../../src/cluster/lab.case.ts';
-import type { Results } from '../../src/runner/run/results.ts';
+import type { Results } from '../../src/runner/run/results/results.ts';
 import { testDirectory } from '../../src/history/directory.case.ts';
 
 const source = fileURLToPath(new URL('.', import.meta.url));

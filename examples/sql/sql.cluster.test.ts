@@ -8,7 +8,7 @@ import { writeNewFile } from '../../src/cli/new-file.ts';
 import { start } from '../../src/cli/start.case.ts';
 import { usePrivateStateDirectory } from '../../src/cluster/lab.case.ts';
 import { listClusters } from '../../src/cluster/supervisor/supervisor-client.ts';
-import type { Results } from '../../src/runner/run/results.ts';
+import type { Results } from '../../src/runner/run/results/results.ts';
 import { findProgram } from '../../src/cluster/target/find-program.ts';
 import type { NeededProgram } from '../../src/cluster/target/program.ts';
 import { testDirectory } from '../../src/history/directory.case.ts';

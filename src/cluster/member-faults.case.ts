@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
 import { start } from '../cli/start.case.ts';
 import type { Fault } from '../nemesis/fault.ts';
-import type { Results } from '../runner/run/results.ts';
+import type { Results } from '../runner/run/results/results.ts';
 import type { Behaviour } from './member-store.case.ts';
 
 const TARGET = fileURLToPath(new URL('member-store.case.ts', import.meta.url));

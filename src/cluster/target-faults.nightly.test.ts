@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { start } from '../cli/start.case.ts';
 import { testDirectory } from '../history/directory.case.ts';
-import type { Results } from '../runner/run/results.ts';
+import type { Results } from '../runner/run/results/results.ts';
 import { findProcesses, usePrivateStateDirectory } from './lab.case.ts';
 
 const state = usePrivateStateDirectory();

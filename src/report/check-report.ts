@@ -64,7 +64,7 @@ export function countVerdicts(reports: readonly (FileReport | FileFailure)[]): s
 export async function readFailureContext({ located, checked }: FileReport): Promise<Line[]> {
   const { verdict } = checked;
   if (located.run === undefined || verdict.valid !== false) return [];
-  const { readPlan, readResults } = await import('../runner/run/read-run.ts');
+  const { readPlan, readResults } = await import('../runner/run/results/read-run.ts');
   const { describeFailureContext } = await import('./failure-context.ts');
   const plan = await readPlan(located.run.plan);
   if (plan?.format !== 'hermes-plan/1') return [];

@@ -1,7 +1,7 @@
 /** Describes the disk steps that a run or a hunt has covered, and the maintenance operations of a run. */
 import { count, plural } from '../base/format.ts';
 import { STEP_PHASES, type StepCoverage } from '../nemesis/step-coverage.ts';
-import type { Results } from '../runner/run/results.ts';
+import type { Results } from '../runner/run/results/results.ts';
 import { labelRows, type Line } from './text.ts';
 
 const PHASE_NAMES = { running: 'while running', recovery: 'during recovery' };

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Results } from '../runner/run/results.ts';
+import type { Results } from '../runner/run/results/results.ts';
 import { junitXml, skipErrors, type TestSuite, toTestCase } from './junit.ts';
 
 const base = { system: 'hermes', workload: 'rmw', durationMs: 1500, anomalies: [] };

@@ -3,7 +3,7 @@ import { listSignatures } from '../checkers/known-failures.ts';
 import { findTrace } from '../checkers/steps/step-events.ts';
 import { formatReplayedTrace } from '../checkers/steps/trace-text.ts';
 import type { Verdict } from '../checkers/verdict.ts';
-import type { RunOutcome } from '../runner/run/results.ts';
+import type { RunOutcome } from '../runner/run/results/results.ts';
 import { escapeXml } from '../base/escape-xml.ts';
 import { redactReport } from '../base/secrets.ts';
 import { NOT_ATOMIC } from '../checkers/serial/serial-events.ts';

@@ -1,7 +1,7 @@
 /** Formats what `--known` has accepted. */
 import { plural } from '../base/format.ts';
 import { printable } from '../base/printable.ts';
-import type { Results } from '../runner/run/results.ts';
+import type { Results } from '../runner/run/results/results.ts';
 import { labelled, labelRows } from './text.ts';
 
 /** Counts the runs with each accepted signature, and says why they would have been weak passes without their failures. */

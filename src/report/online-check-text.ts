@@ -1,6 +1,6 @@
 /** Formats the results of the online check, which runs while the history is being recorded. */
 import { duration } from '../base/format.ts';
-import type { Results } from '../runner/run/results.ts';
+import type { Results } from '../runner/run/results/results.ts';
 
 /** Describes when and at which operation the first violation was detected, if there was one. */
 export function describeOnlineViolation({ onlineViolation }: Results): string | undefined {

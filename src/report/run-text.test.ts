@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Results } from '../runner/run/results.ts';
+import type { Results } from '../runner/run/results/results.ts';
 import { selectPassLines } from './brief-summary.ts';
 import { describePowerLoss, runLines } from './run-text.ts';
 import { labelled, type Line } from './text.ts';

@@ -2,7 +2,7 @@
 import { count, duration } from '../base/format.ts';
 import { nameKind } from '../nemesis/fault.ts';
 import { listNodes } from '../nemesis/groups.ts';
-import type { FaultResult, Results } from '../runner/run/results.ts';
+import type { FaultResult, Results } from '../runner/run/results/results.ts';
 import { aligned } from './text.ts';
 
 export function listServiceFaults({ services, faults }: Results): string[] {

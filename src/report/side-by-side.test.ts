@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Results } from '../runner/run/results.ts';
+import type { Results } from '../runner/run/results/results.ts';
 import { sideBySide } from './side-by-side.ts';
 
 const build = (path: string, version?: string) => ({

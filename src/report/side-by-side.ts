@@ -1,6 +1,6 @@
 /** Formats a side-by-side comparison of two builds that ran the same test plan. */
 import { count, duration } from '../base/format.ts';
-import type { Results } from '../runner/run/results.ts';
+import type { Results } from '../runner/run/results/results.ts';
 import { aligned } from './text.ts';
 import { verdictSign } from './verdict-sign.ts';
 

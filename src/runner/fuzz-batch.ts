@@ -5,7 +5,7 @@ import { acceptKnown } from '../checkers/known-failures.ts';
 import { worst } from '../checkers/verdict.ts';
 import { fuzzRun } from './fuzz-run.ts';
 import type { FuzzObserver, FuzzRunOptions, FuzzResult } from './fuzz-types.ts';
-import type { Results } from './run/results.ts';
+import type { Results } from './run/results/results.ts';
 import type { TestSetup } from './setup/test-setup.ts';
 import {
   type BatchVerdict,
@@ -13,8 +13,8 @@ import {
   listEffects,
   oweKinds,
   qualifyBatch,
-} from './obligations/owed-faults.ts';
-import { checkDataFaulted, checkDiskSteps } from './obligations/fault-targets.ts';
+} from './requirements/required-faults.ts';
+import { checkDataFaulted, checkDiskSteps } from './requirements/fault-targets.ts';
 
 export interface Batch extends BatchVerdict {
   /** The results in seed order. Only the last one can be invalid or unknown, unless its failures are known. */

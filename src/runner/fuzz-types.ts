@@ -5,9 +5,9 @@ import type { History } from '../history/event.ts';
 import type { CheckLimits, checkFile } from '../checkers/analyze/check-in-worker.ts';
 import type { RunnerOptions } from './run/runner.ts';
 import type { RecordingObserver, RunToRecord } from './run/record-run.ts';
-import type { LogExcerpt } from './run/log-excerpt.ts';
+import type { LogExcerpt } from './run/logs/log-excerpt.ts';
 import type { Plan } from './plan/plan.ts';
-import type { Results } from './run/results.ts';
+import type { Results } from './run/results/results.ts';
 import type { TestSetup } from './setup/test-setup.ts';
 import type { StopSignals } from './run/stop-signals.ts';
 

@@ -12,10 +12,10 @@ import type { System } from '../cluster/system.ts';
 import { type Fault, type FaultReport, restoresDefaults } from '../nemesis/fault.ts';
 import { RESERVED_KEYS, sleep, withSession } from './clients/send.ts';
 import type { StartedRun } from './fuzz-types.ts';
-import type { Obligation } from './obligations/obligation.ts';
+import type { Obligation } from './requirements/requirement.ts';
 import type { Plan } from './plan/plan.ts';
-import { checkScript, type Step } from './run/check-scripts.ts';
-import { isExpected } from './run/initial-check.ts';
+import { checkScript, type Step } from './run/start/check-scripts.ts';
+import { isExpected } from './run/start/initial-check.ts';
 import type { TestSetup } from './setup/test-setup.ts';
 
 const FIRST_KEY = RESERVED_KEYS.trialRestart;

@@ -1,7 +1,7 @@
 /** Selects the faults that the live view shows, for the run and for each node. */
 import type { NodeName } from '../../base/operation.ts';
 import type { FaultKind } from '../../nemesis/fault.ts';
-import type { FaultRecord } from '../../runner/run/fault-record.ts';
+import type { FaultRecord } from '../../runner/run/faults/fault-record.ts';
 import type { Progress } from '../../runner/run/run-record.ts';
 
 /** The state shown for a node whose process a fault has stopped. */

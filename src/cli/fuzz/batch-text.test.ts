@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { RunOutcome } from '../../runner/run/results.ts';
+import type { RunOutcome } from '../../runner/run/results/results.ts';
 import { formatBatchVerdict } from './batch-text.ts';
 
 const PASS = { valid: true } as RunOutcome;

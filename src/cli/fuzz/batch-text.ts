@@ -3,10 +3,10 @@ import { count, duration, plural } from '../../base/format.ts';
 import { formatTimeLeft, msLeft } from '../../base/time-left.ts';
 import { acceptKnown } from '../../checkers/known-failures.ts';
 import { verdictSign } from '../../report/verdict-sign.ts';
-import type { RunOutcome } from '../../runner/run/results.ts';
+import type { RunOutcome } from '../../runner/run/results/results.ts';
 import type { SimulatedBatch } from '../../kv/simulate/simulated-batch.ts';
 import type { SimulatedTotals } from '../../kv/simulate/simulated-sums.ts';
-import type { BatchVerdict } from '../../runner/obligations/owed-faults.ts';
+import type { BatchVerdict } from '../../runner/requirements/required-faults.ts';
 
 /** The maximum number of seeds with an unknown verdict that are listed. */
 const MAX_UNKNOWN = 5;

@@ -1,7 +1,7 @@
 /** The lines that `--verbose` adds to the plain view: one for each fault and each change of a node's state. */
 import type { Progress } from '../../runner/run/run-record.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
-import { formatFaultRecord } from '../../runner/run/fault-record.ts';
+import { formatFaultRecord } from '../../runner/run/faults/fault-record.ts';
 
 /** Returns a function that is polled with the current progress and returns the changes since its last call. */
 export function trackChanges(plan: Plan): (progress: Progress) => string[] {

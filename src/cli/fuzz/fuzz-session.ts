@@ -4,7 +4,7 @@ import { formatFault, formatSchedule } from '../../nemesis/fault-text.ts';
 import { describeKnobs, formatRun, formatRunLine } from '../../report/run-text.ts';
 import { fuzzBatch } from '../../runner/fuzz-batch.ts';
 import type { FuzzRunOptions, FuzzResult } from '../../runner/fuzz-types.ts';
-import type { RunOutcome } from '../../runner/run/results.ts';
+import type { RunOutcome } from '../../runner/run/results/results.ts';
 import { makePlan } from '../../runner/plan/make-plan.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { type ShardInfo, shardInfo } from '../../runner/setup/shard.ts';
@@ -19,7 +19,7 @@ import { describeUserCluster, headline } from './headline.ts';
 import { plainView, type View, warningLine } from './plain-view.ts';
 import { listenToSignals, type Signals } from './signals.ts';
 import { prepareVariants, type Variant, type VariantOptions } from './variants.ts';
-import type { BatchVerdict } from '../../runner/obligations/owed-faults.ts';
+import type { BatchVerdict } from '../../runner/requirements/required-faults.ts';
 
 export interface SessionOptions
   extends

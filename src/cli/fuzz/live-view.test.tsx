@@ -1,7 +1,7 @@
 import { render } from 'ink-testing-library';
 import { expect, test } from 'vitest';
 import type { FaultKind } from '../../nemesis/fault.ts';
-import type { FaultRecord } from '../../runner/run/fault-record.ts';
+import type { FaultRecord } from '../../runner/run/faults/fault-record.ts';
 import { Live, type LiveState } from './live-view.tsx';
 import type { Progress } from '../../runner/run/run-record.ts';
 import { PLAN, progress } from './progress.case.ts';

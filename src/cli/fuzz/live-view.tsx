@@ -8,7 +8,7 @@ import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import { rewriteCommands } from '../../base/invocation.ts';
 import { printable } from '../../base/printable.ts';
 import { hasHandovers } from '../../nemesis/fault.ts';
-import { formatFaultRecord } from '../../runner/run/fault-record.ts';
+import { formatFaultRecord } from '../../runner/run/faults/fault-record.ts';
 import type { Progress } from '../../runner/run/run-record.ts';
 import { formatFacts } from '../../kv/protocols/status.ts';
 import type { Plan } from '../../runner/plan/plan.ts';

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { Tally } from '../../runner/run/tally.ts';
+import { Tally } from '../../runner/run/load/tally.ts';
 import { formatOnlineCheck, plainView, progressLine, violationText } from './plain-view.ts';
 import { headline } from './headline.ts';
 import { PLAN, progress } from './progress.case.ts';

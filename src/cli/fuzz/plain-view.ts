@@ -10,7 +10,7 @@ import { describeKnownCauses } from '../../report/failure-context.ts';
 import { labelled } from '../../report/text.ts';
 import type { Progress, OnlineViolation } from '../../runner/run/run-record.ts';
 import type { FuzzObserver } from '../../runner/fuzz-types.ts';
-import { outcomeTexts } from '../../runner/run/tally.ts';
+import { outcomeTexts } from '../../runner/run/load/tally.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { describeUserCluster, headline } from './headline.ts';
 import { hasOpsTarget, runLeftMs } from './run-length.ts';

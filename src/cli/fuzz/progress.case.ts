@@ -1,9 +1,9 @@
 /** Fixtures for tests of the views. */
 import type { NodeStatus } from '../../base/operation.ts';
-import type { FaultRecord } from '../../runner/run/fault-record.ts';
+import type { FaultRecord } from '../../runner/run/faults/fault-record.ts';
 import type { Progress } from '../../runner/run/run-record.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
-import { Tally } from '../../runner/run/tally.ts';
+import { Tally } from '../../runner/run/load/tally.ts';
 
 export const PLAN = {
   format: 'hermes-plan/1',

@@ -3,7 +3,7 @@ import { msLeft } from '../../base/time-left.ts';
 import { expectEndNs, findEpisodesNs, hasHandovers, scheduleEndNs } from '../../nemesis/fault.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { DEFAULT_LIMIT_MS, UNLIMITED_OPS } from '../../runner/plan/plan-limits.ts';
-import { expectEpisodesNs } from '../../runner/run/episodes.ts';
+import { expectEpisodesNs } from '../../runner/run/episodes/episodes.ts';
 import type { Progress } from '../../runner/run/run-record.ts';
 
 /** Returns whether the run continues until it has sent `plan.ops` operations. Otherwise that number only paces the load. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { Results } from '../../runner/run/results.ts';
+import type { Results } from '../../runner/run/results/results.ts';
 import { runSimulatedBatch } from '../../kv/simulate/simulated-batch.ts';
 import type { SimulatedSeed } from '../../kv/simulate/simulated-seed.ts';
 import { type FoundShard, mergeShards, type ShardDocument } from './merge-shards.ts';

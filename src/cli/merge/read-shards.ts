@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { fileError } from '../../base/file-error.ts';
 import { UserError } from '../../base/user-error.ts';
-import { migrateResults } from '../../runner/run/migrate.ts';
+import { migrateResults } from '../../runner/run/results/migrate.ts';
 import { HUNT_FORMAT, type HuntResult } from '../../search/hunt/hunt-result.ts';
 import { migrateHunt, type StoredHunt } from '../../search/hunt/migrate-hunt.ts';
 import type { FoundShard, IgnoredFile, ShardDocument } from './merge-shards.ts';

@@ -10,7 +10,7 @@ import { readExactRecord } from '../../extensions/exact/exact-record.ts';
 import type { Guest } from '../../extensions/exact/guest.ts';
 import type { Frame } from '../../extensions/exact/protocol.ts';
 import { type Divergence, replayExactly } from '../../extensions/exact/replay-exactly.ts';
-import { readRun } from '../../runner/run/read-run.ts';
+import { readRun } from '../../runner/run/results/read-run.ts';
 import { restoreSetup } from '../../extensions/extensions.ts';
 import { readHistory } from '../../history/read.ts';
 import { formatKnown } from '../../report/known-text.ts';

@@ -78,7 +78,7 @@ function fuzzWith(prelude: string, mayExit: string, flags: string, members = '')
   const target = join(testDirectory(), 'target.mjs');
   writeFileSync(
     target,
-    `import { defectiveTarget } from ${JSON.stringify(import.meta.resolve('../../runner/run/defective-target.case.ts'))};
+    `import { defectiveTarget } from ${JSON.stringify(import.meta.resolve('../../runner/run/fixtures/defective-target.case.ts'))};
     const correct = defectiveTarget('none');
     export default {
       ...correct,

@@ -13,7 +13,7 @@ import { buffer } from 'node:stream/consumers';
 import { onTestFinished } from 'vitest';
 import { start } from '../../cli/start.case.ts';
 import type { Fault } from '../../nemesis/fault.ts';
-import type { Results } from '../../runner/run/results.ts';
+import type { Results } from '../../runner/run/results/results.ts';
 import { createArchive } from '../docker/image/archive.ts';
 import type { TarEntry } from '../docker/image/tar-entry.ts';
 import {

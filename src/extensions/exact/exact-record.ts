@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { UserError } from '../../base/user-error.ts';
 import { writeAtomically } from '../../history/write-atomically.ts';
-import { readDocument } from '../../runner/run/read-run.ts';
+import { readDocument } from '../../runner/run/results/read-run.ts';
 import { EXACT_FORMAT, type RunMessage } from './protocol.ts';
 import { attachSnapshot, type Snapshot } from './snapshot-cache.ts';
 

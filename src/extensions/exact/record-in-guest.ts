@@ -8,7 +8,7 @@ import { BestEffort } from '../../runner/run/best-effort.ts';
 import { buildHeader } from '../../runner/plan/history-header.ts';
 import type { Recording, RunToRecord } from '../../runner/run/record-run.ts';
 import type { Progress, RunRecord } from '../../runner/run/run-record.ts';
-import { Tally } from '../../runner/run/tally.ts';
+import { Tally } from '../../runner/run/load/tally.ts';
 import { writeExactRecord } from './exact-record.ts';
 import { consoleLines, PROGRAM_EXIT } from './guest-failure.ts';
 import { GuestError } from './guest.ts';

@@ -1,7 +1,7 @@
 /** Replays a failed run once, because nothing guarantees that QEMU is deterministic. */
 import type { BestEffort } from '../../runner/run/best-effort.ts';
 import type { RunToRecord } from '../../runner/run/record-run.ts';
-import type { Results } from '../../runner/run/results.ts';
+import type { Results } from '../../runner/run/results/results.ts';
 import { readExactRecord } from './exact-record.ts';
 import { replayExactly } from './replay-exactly.ts';
 import { attachSnapshot } from './snapshot-cache.ts';

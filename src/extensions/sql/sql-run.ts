@@ -23,7 +23,7 @@ import { scriptError } from './statement.ts';
 import { formatVariables } from './value.ts';
 import { Workspace } from './workspace.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
-import type { Obligation } from '../../runner/obligations/obligation.ts';
+import type { Obligation } from '../../runner/requirements/requirement.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { RunControls, RunExtension } from '../../runner/run/run-extension.ts';
 

@@ -7,7 +7,7 @@ import { Definite } from '../../base/operation.ts';
 import { type Random, random } from '../../base/random.ts';
 import { start } from '../../cli/start.case.ts';
 import { testDirectory } from '../../history/directory.case.ts';
-import type { Results } from '../../runner/run/results.ts';
+import type { Results } from '../../runner/run/results/results.ts';
 import { FILES, VERDICTS } from './files.case.ts';
 import {
   generateMysqlScript,

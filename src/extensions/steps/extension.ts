@@ -9,7 +9,7 @@ import type { History } from '../../history/event.ts';
 import { writeAtomically } from '../../history/write-atomically.ts';
 import { isRelayOutage } from '../../nemesis/fault.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
-import type { Results } from '../../runner/run/results.ts';
+import type { Results } from '../../runner/run/results/results.ts';
 import type { Attachment, Extension } from '../../runner/setup/extension.ts';
 import { listMissingOutages } from '../test-file/application-faults.ts';
 import type { TestExtension } from '../test-file/extension.ts';

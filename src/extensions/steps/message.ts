@@ -1,7 +1,7 @@
 /** A request or a reply on a relayed connection, as schedules and traps receive it. */
 import { redact } from '../../base/secrets.ts';
 import type { Step } from './relay/link.ts';
-import { nameGroup } from './step-obligations.ts';
+import { nameGroup } from './step-requirements.ts';
 
 export interface Message {
   readonly step: Step;

@@ -2,7 +2,7 @@
 import { NUMBERED_MASK, redactValue } from '../../base/secrets.ts';
 import { findTrace, namesFault } from '../../checkers/steps/step-events.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
-import type { Results } from '../../runner/run/results.ts';
+import type { Results } from '../../runner/run/results/results.ts';
 import { DEFAULT_BUDGET_S } from './plan-comparison.ts';
 
 /** Returns undefined if a replay needs the whole plan. */

@@ -18,8 +18,8 @@ import { Services } from './services.ts';
 import { Tracer } from './tracer.ts';
 import { REAL_CLOCK } from './clock.ts';
 import type { AttemptContext } from './schedules/attempt.ts';
-import { listOwedServices, listStepObligations, nameGroup } from './step-obligations.ts';
-import type { Obligation } from '../../runner/obligations/obligation.ts';
+import { listOwedServices, listStepObligations, nameGroup } from './step-requirements.ts';
+import type { Obligation } from '../../runner/requirements/requirement.ts';
 
 export type StepsPlan = NonNullable<Plan['steps']>;
 

@@ -7,7 +7,7 @@ import { composeSkipReason } from '../../cluster/compose/lab.case.ts';
 import { resolveEngine } from '../../cluster/docker/engine.ts';
 import { systemImage } from '../../cluster/docker/image/system-image.ts';
 import { usePrivateStateDirectory } from '../../cluster/lab.case.ts';
-import type { Results } from '../../runner/run/results.ts';
+import type { Results } from '../../runner/run/results/results.ts';
 import { testDirectory } from '../../history/directory.case.ts';
 
 export const TIMEOUT_MS = 600_000;

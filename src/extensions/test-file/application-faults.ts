@@ -10,7 +10,7 @@ import { cut } from '../../nemesis/draw.ts';
 import { type Fault, isLongOutage } from '../../nemesis/fault.ts';
 import { listAimedGroups, listNodes, type NodeGroups } from '../../nemesis/groups.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
-import type { FaultResult } from '../../runner/run/results.ts';
+import type { FaultResult } from '../../runner/run/results/results.ts';
 
 /** A fault without its place in the schedule. `gapMs` is the time that the system gets to recover from it. */
 export type Step = Omit<Fault, 'id' | 'atNs'> & { readonly gapMs?: number };

@@ -1,6 +1,6 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import type { HistoryEvent } from '../../history/event.ts';
-import { findUnmet } from '../../runner/obligations/obligation.ts';
+import { findUnmet } from '../../runner/requirements/requirement.ts';
 import { ALL_INSTANCES, EARLIER_RECOVERY, RECOVERY, RecoveryCheck } from './recovery.ts';
 
 afterEach(() => vi.useRealTimers());

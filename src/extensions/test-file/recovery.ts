@@ -7,7 +7,7 @@ import { given } from '../../base/given.ts';
 import { waitUntil } from '../../base/timers.ts';
 import type { ActionRecovery } from '../../checkers/assertions/observations.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import type { Evidence, Obligation } from '../../runner/obligations/obligation.ts';
+import type { Evidence, Obligation } from '../../runner/requirements/requirement.ts';
 import type { RunControls } from '../../runner/run/run-extension.ts';
 import { RecoveryLoad } from './recovery-load.ts';
 import type { Deadline, RecoveryProbe } from './recovery-probe.ts';

@@ -9,7 +9,7 @@ import { waitUntil } from '../../base/timers.ts';
 import type { Exit, ExitEvent } from '../../cluster/exits/assess-exit.ts';
 import type { SystemEvent } from '../../cluster/system.ts';
 import type { Fault, FaultReport } from '../../nemesis/fault.ts';
-import type { Evidence, Obligation } from '../../runner/obligations/obligation.ts';
+import type { Evidence, Obligation } from '../../runner/requirements/requirement.ts';
 import type { Injector } from '../../runner/run/run-extension.ts';
 import { describeDisturbance, type Disturbances, EXIT_GRACE_MS } from './disturbances.ts';
 

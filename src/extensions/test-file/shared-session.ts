@@ -3,7 +3,7 @@
  * ASP.NET do, it hides their races. An application can give that cookie any name. It is pure.
  */
 import { joinList } from '../../base/format.ts';
-import type { Obligation } from '../../runner/obligations/obligation.ts';
+import type { Obligation } from '../../runner/requirements/requirement.ts';
 
 /** The tables that the held call of a race has changed, and those of them that another call of its action used meanwhile. */
 export interface Interleaving {

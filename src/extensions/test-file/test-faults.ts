@@ -19,7 +19,7 @@ import { listApplicationSteps, OUTAGE_MS, OUTAGE_PARAMS, type Step } from './app
 import { requireDuration } from './define-test.ts';
 import { hasOwnChecks } from './test-workload.ts';
 import type { BuiltInFault, Test } from './test.ts';
-import { type OwedFault, oweKinds } from '../../runner/obligations/owed-faults.ts';
+import { type OwedFault, oweKinds } from '../../runner/requirements/required-faults.ts';
 import type { DrawnFaults } from '../../runner/plan/plan-context.ts';
 
 export interface TestFaultOptions {

@@ -12,8 +12,8 @@ import { prepareTest } from '../../extensions/extensions.ts';
 import { makePlan } from '../../runner/plan/make-plan.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
-import { countHandovers } from '../../runner/run/conditions/takeover.ts';
-import type { Results } from '../../runner/run/results.ts';
+import { countHandovers } from '../../runner/run/faults/conditions/takeover.ts';
+import type { Results } from '../../runner/run/results/results.ts';
 import { loadProtocol, PROTOCOL_NAMES } from '../protocols/protocols.ts';
 import { simulatePlan } from '../simulate/simulate-plan.ts';
 

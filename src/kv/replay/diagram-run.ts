@@ -9,7 +9,7 @@ import { drawText } from '../../base/diagram/draw-text.ts';
 import { checkOutput } from '../../history/check-output.ts';
 import { writeAtomically } from '../../history/write-atomically.ts';
 import { loadProtocol } from '../protocols/protocols.ts';
-import { readRun } from '../../runner/run/read-run.ts';
+import { readRun } from '../../runner/run/results/read-run.ts';
 import { openClusterTrace, openRunTrace } from './read-trace.ts';
 
 export interface DiagramRequest {

@@ -11,7 +11,7 @@ import { expect, test } from 'vitest';
 import { testDirectory } from '../../history/directory.case.ts';
 import { fuzzRun } from '../../runner/fuzz-run.ts';
 import { prepareTest } from '../../extensions/extensions.ts';
-import { readRun } from '../../runner/run/read-run.ts';
+import { readRun } from '../../runner/run/results/read-run.ts';
 import { diagramRun } from './diagram-run.ts';
 import { replayTrace } from './replay-trace.ts';
 

@@ -5,7 +5,7 @@
 import { count, plural } from '../../base/format.ts';
 import { loadProtocol } from '../protocols/protocols.ts';
 import { type ReplaySummary, TraceReplayer } from '../trace/trace-replayer.ts';
-import { readRun } from '../../runner/run/read-run.ts';
+import { readRun } from '../../runner/run/results/read-run.ts';
 import { openRunTrace } from './read-trace.ts';
 
 export interface TraceReplay extends ReplaySummary {

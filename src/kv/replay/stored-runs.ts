@@ -14,7 +14,7 @@ import {
 } from '../../history/store.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { nameSystem } from '../../runner/plan/system-name.ts';
-import { readPlan, readResults } from '../../runner/run/read-run.ts';
+import { readPlan, readResults } from '../../runner/run/results/read-run.ts';
 
 export interface StoredRunSummary {
   readonly dir: string;

@@ -12,7 +12,7 @@ import { drawRequest } from '../../search/hunt/draw-request.ts';
 import { surveySystem } from '../../search/hunt/search-space.ts';
 import { makePlan } from '../../runner/plan/make-plan.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
-import { migratePlan, type StoredPlan } from '../../runner/run/migrate.ts';
+import { migratePlan, type StoredPlan } from '../../runner/run/results/migrate.ts';
 import { type SimulateOptions, simulatePlan } from './simulate-plan.ts';
 import { runSimulatedBatch } from './simulated-batch.ts';
 import { prepareTest } from '../../extensions/extensions.ts';

@@ -7,7 +7,7 @@ import { extname } from 'node:path';
 import { Worker } from 'node:worker_threads';
 import { UserError } from '../../base/user-error.ts';
 import { acceptKnown } from '../../checkers/known-failures.ts';
-import type { BatchVerdict } from '../../runner/obligations/owed-faults.ts';
+import type { BatchVerdict } from '../../runner/requirements/required-faults.ts';
 import type { StopSignals } from '../../runner/run/stop-signals.ts';
 import type { WorkerResponse, SimulateJob } from './simulate-worker.ts';
 import type { SimulatedSeed } from './simulated-seed.ts';

@@ -1,7 +1,7 @@
 /** The result of one simulated seed, as plain data. */
 import { given } from '../../base/given.ts';
 import type { SimulationResult, SimulationMetrics } from './simulate-plan.ts';
-import type { Results, RunOutcome } from '../../runner/run/results.ts';
+import type { Results, RunOutcome } from '../../runner/run/results/results.ts';
 import { findKnownFailures, revealUnknown } from '../../checkers/known-failures.ts';
 import { verdictPart } from '../../checkers/analyze/verdict-document.ts';
 import {

@@ -10,7 +10,7 @@ import {
   findMissingFaults,
   type OwedFault,
   qualifyBatch,
-} from '../../runner/obligations/owed-faults.ts';
+} from '../../runner/requirements/required-faults.ts';
 
 const TOTAL_FIELDS = [
   'seeds',

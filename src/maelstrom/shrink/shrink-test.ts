@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { plural } from '../../base/format.ts';
 import { reductions } from '../../base/reductions.ts';
 import { UserError } from '../../base/user-error.ts';
-import { readDocument } from '../../runner/run/read-run.ts';
+import { readDocument } from '../../runner/run/results/read-run.ts';
 import { replaceDirectory } from '../../history/replace-directory.ts';
 import type { TestEvent } from '../history.ts';
 import { readJournal } from '../network/journal.ts';

@@ -1,4 +1,4 @@
-/** Implements `--adaptive` in a schedule. `runner/run/conditions/reactions.ts` decides at run time when each fault is healed. */
+/** Implements `--adaptive` in a schedule. `runner/run/faults/conditions/reactions.ts` decides at run time when each fault is healed. */
 import type { Random } from '../../base/random.ts';
 import type { Fault } from '../fault.ts';
 import { getShapeSpec } from '../kinds.ts';

@@ -11,7 +11,7 @@ import {
 } from '../../runner/plan/make-plan.case.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
-import { listUntestedFaults } from '../../runner/run/untested-faults.ts';
+import { listUntestedFaults } from '../../runner/run/results/untested-faults.ts';
 import { type Fault, restoresDefaults } from '../fault.ts';
 
 const LONG = { ...ETCD, timeLimitS: 600 };

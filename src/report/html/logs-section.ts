@@ -1,6 +1,6 @@
 /** Renders the nodes' logs as one table in time order, together with the faults and the evidence of the anomalies. */
 import { count, plural } from '../../base/format.ts';
-import type { LogExcerpt, NodeExcerpt } from '../../runner/run/log-excerpt.ts';
+import type { LogExcerpt, NodeExcerpt } from '../../runner/run/logs/log-excerpt.ts';
 import { timeUnit } from '../charts/frame.ts';
 import type { RunSeries } from '../charts/run-series.ts';
 import { type Html, html } from './html.ts';

@@ -2,8 +2,8 @@
 import type { CheckSettings } from '../../checkers/walk-anomaly.ts';
 import type { History } from '../../history/event.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
-import type { LogExcerpt } from '../../runner/run/log-excerpt.ts';
-import type { Results } from '../../runner/run/results.ts';
+import type { LogExcerpt } from '../../runner/run/logs/log-excerpt.ts';
+import type { Results } from '../../runner/run/results/results.ts';
 import type { VerdictDocument } from '../../checkers/analyze/verdict-document.ts';
 import type { Sample } from '../charts/run-series.ts';
 import type { RunFile } from './run-links.ts';

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { VerdictDocument } from '../../checkers/analyze/verdict-document.ts';
-import type { FaultResult } from '../../runner/run/results.ts';
+import type { FaultResult } from '../../runner/run/results/results.ts';
 import { runSeries } from '../charts/run-series.ts';
 import { figureInput, withFaults } from '../charts/run.case.ts';
 import type { ReportInput } from './report-input.ts';

@@ -1,8 +1,8 @@
 /** Renders the tables of a report: faults, operations, errors and nodes. */
 import { count, duration, plural } from '../../base/format.ts';
 import type { PropertyResult } from '../../checkers/verdict.ts';
-import { END_CAUSES, START_CAUSES } from '../../runner/run/fault-record.ts';
-import type { FaultResult } from '../../runner/run/results.ts';
+import { END_CAUSES, START_CAUSES } from '../../runner/run/faults/fault-record.ts';
+import type { FaultResult } from '../../runner/run/results/results.ts';
 import type { FaultSpan, RunSeries, Sample } from '../charts/run-series.ts';
 import { type FaultHistory, formatMs, listFaults } from '../fault-lines.ts';
 import { formatMetrics, splitCamelCase } from '../property-text.ts';

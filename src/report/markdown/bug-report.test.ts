@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { rememberSecrets } from '../../base/secrets.ts';
 import { createRun } from '../../search/diagnosis/recipe.case.ts';
-import type { Results } from '../../runner/run/results.ts';
+import type { Results } from '../../runner/run/results/results.ts';
 import { RECIPE } from '../hunt/hunt.case.ts';
 import { type BugReportInput, formatBugReport } from './bug-report.ts';
 

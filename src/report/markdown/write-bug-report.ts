@@ -11,9 +11,9 @@ import {
 } from '../../search/diagnosis/recipe-files.ts';
 import { getSymptom } from '../../search/trials/symptom.ts';
 import { rememberPublicValues } from '../../runner/plan/public-values.ts';
-import { readLogExcerpt } from '../../runner/run/log-excerpt.ts';
-import { readRun } from '../../runner/run/read-run.ts';
-import { readSamples } from '../../runner/run/read-samples.ts';
+import { readLogExcerpt } from '../../runner/run/logs/log-excerpt.ts';
+import { readRun } from '../../runner/run/results/read-run.ts';
+import { readSamples } from '../../runner/run/results/read-samples.ts';
 import { readHistory } from '../../history/read.ts';
 import { locate } from '../../history/store.ts';
 import { checkOutput } from '../../history/check-output.ts';

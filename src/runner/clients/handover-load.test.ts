@@ -8,8 +8,8 @@ import {
   listHandovers,
   NODES,
   planWithHandovers,
-} from '../run/handovers.case.ts';
-import { runPlan } from '../run/map-plan.case.ts';
+} from '../run/faults/handovers.case.ts';
+import { runPlan } from '../run/fixtures/map-plan.case.ts';
 
 const HANDOVERS = 12;
 

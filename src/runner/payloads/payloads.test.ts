@@ -12,8 +12,8 @@ import type { Plan } from '../plan/plan.ts';
 import { loadWorkload } from '../setup/user-modules.ts';
 import { OVER_BUDGET, PayloadBudget } from './payload-budget.ts';
 import { MIXED_MEAN_BYTES, PayloadCodec } from './payload-codec.ts';
-import type { RunFacts } from '../run/run-facts.ts';
-import { excuseExhaustion, findDamage, mayExhaustSpace } from '../run/payload-verdict.ts';
+import type { RunFacts } from '../run/verdict/run-facts.ts';
+import { excuseExhaustion, findDamage, mayExhaustSpace } from '../run/verdict/payload-verdict.ts';
 import { withPayloads } from './with-payloads.ts';
 
 const SIZES = { bytes: 100 };

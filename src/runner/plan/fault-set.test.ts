@@ -6,7 +6,7 @@ import type { Fault } from '../../nemesis/fault.ts';
 import { parseNemesis } from '../../nemesis/nemesis.ts';
 import { surveySystem } from '../../search/hunt/search-space.ts';
 import { combineRuns } from '../fuzz-batch.ts';
-import { findMissingFaults, listUnplanned } from '../obligations/owed-faults.ts';
+import { findMissingFaults, listUnplanned } from '../requirements/required-faults.ts';
 import { prepareTest } from '../../extensions/extensions.ts';
 import { resolveSubject } from '../setup/resolve-subject.ts';
 import type { TestSetup } from '../setup/test-setup.ts';

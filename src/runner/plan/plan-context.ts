@@ -11,7 +11,7 @@ import type { PlanRequest } from './plan-request.ts';
 import type { Plan } from './plan.ts';
 import type { InjectableBug, Subject } from './subject.ts';
 import type { HistoryHeader } from '../../history/event.ts';
-import type { OwedFault } from '../obligations/owed-faults.ts';
+import type { OwedFault } from '../requirements/required-faults.ts';
 
 /** The facts about the system, the machine and the user's files that planning needs besides the request. */
 export interface PlanContext {

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { findEpisodesNs, restoresDefaults } from '../../nemesis/fault.ts';
 import { ETCD, IN_MEMORY, listActions, planOne as plan, planSeeds } from './make-plan.case.ts';
 import type { PlanContext } from './plan-context.ts';
-import { removeKnobs } from './plan-knobs.ts';
+import { removeKnobs } from './plan-server-settings.ts';
 import type { PlanRequest } from './plan-request.ts';
 
 test.each<[string, PlanRequest, object, string, RegExp]>([

@@ -18,7 +18,7 @@ import { planNemesis } from './plan-nemesis.ts';
 import { planFailoverFaults } from './plan-outages.ts';
 import type { PlanRequest } from './plan-request.ts';
 import { isSimulated, isThirdParty, isUnmanaged } from '../../base/deployment-facts.ts';
-import type { OwedFault } from '../obligations/owed-faults.ts';
+import type { OwedFault } from '../requirements/required-faults.ts';
 
 /** How long a fault waits for the members of a dynamic quorum to rejoin. */
 const SETTLE_NS = 60e9;

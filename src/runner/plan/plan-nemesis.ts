@@ -12,7 +12,7 @@ import { isExcluded } from '../../nemesis/support.ts';
 import { DEFAULT_SCHEDULE_NS } from '../../nemesis/schedules/phases.ts';
 import { drawSchedule } from '../../nemesis/schedules/pipeline.ts';
 import type { UpgradeOptions } from '../../nemesis/schedules/upgrade-schedule.ts';
-import { type OwedFault, oweKinds } from '../obligations/owed-faults.ts';
+import { type OwedFault, oweKinds } from '../requirements/required-faults.ts';
 import { type FaultSet, selectFaults, selectToleratedFaults } from './fault-set.ts';
 import { classifyWords, type NemesisWords } from './nemesis-words.ts';
 import { listAddedFaults } from './plan-added-faults.ts';

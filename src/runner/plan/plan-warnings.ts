@@ -1,7 +1,7 @@
 import { joinList } from '../../base/format.ts';
 import { listUnfaulted, type NodeGroups } from '../../nemesis/groups.ts';
 import { KINDS } from '../../nemesis/kinds.ts';
-import { listUnplanned } from '../obligations/owed-faults.ts';
+import { listUnplanned } from '../requirements/required-faults.ts';
 import type { Subject } from './subject.ts';
 import { findDataLocation } from './plan-context.ts';
 import { UNLIMITED_OPS } from './plan-limits.ts';

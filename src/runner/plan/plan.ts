@@ -16,7 +16,7 @@ import type { Regions } from '../../cluster/regions/regions.ts';
 import type { PlanRequest } from './plan-request.ts';
 import type { SimConditions } from './sim-conditions.ts';
 import type { SuiteMode } from '../../checkers/suite/suite-events.ts';
-import type { OwedFault } from '../obligations/owed-faults.ts';
+import type { OwedFault } from '../requirements/required-faults.ts';
 import type { PayloadSizes } from '../payloads/payload-codec.ts';
 
 export interface Plan {

@@ -8,7 +8,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import { testDirectory } from '../../history/directory.case.ts';
-import { SERVER_ARGS } from './defective-target.case.ts';
+import { SERVER_ARGS } from './fixtures/defective-target.case.ts';
 import { fuzzRun } from '../fuzz-run.ts';
 import { makePlan } from '../plan/make-plan.ts';
 import type { PlanRequest } from '../plan/plan-request.ts';
@@ -51,7 +51,9 @@ async function run(
   more = '',
 ) {
   const system = join(dir, `${defect.replaceAll(' ', '-')}${more.length}.ts`);
-  const source = JSON.stringify(new URL('defective-target.case.ts', import.meta.url).pathname);
+  const source = JSON.stringify(
+    new URL('fixtures/defective-target.case.ts', import.meta.url).pathname,
+  );
   writeFileSync(
     system,
     `import { defectiveTarget } from ${source};\nexport default { ...defectiveTarget('${defect}'), ${more} };`,

@@ -3,11 +3,11 @@ import { expect, test } from 'vitest';
 import { EventQueue } from '../../base/event-queue.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { type Fault, type FaultReport, numberFaults, scheduleEndNs } from '../../nemesis/fault.ts';
-import { measureAvailability } from './availability.ts';
-import { initialState } from './fault-state.ts';
-import { listHandovers, NODES } from './handovers.case.ts';
-import { findUpdateStall } from './long-outage.ts';
-import { NemesisRun } from './nemesis-run.ts';
+import { measureAvailability } from './outages/availability.ts';
+import { initialState } from './faults/fault-state.ts';
+import { listHandovers, NODES } from './faults/handovers.case.ts';
+import { findUpdateStall } from './outages/long-outage.ts';
+import { NemesisRun } from './faults/nemesis-run.ts';
 
 const [HANDOVER] = listHandovers(1) as [Fault];
 const { handover: _, sequence: __, ...PARTITION } = HANDOVER;

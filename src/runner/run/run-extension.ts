@@ -14,7 +14,7 @@ import type { KeyPool } from '../clients/key-pool.ts';
 import type { FaultPhase } from '../clients/pacers.ts';
 import type { Plan } from '../plan/plan.ts';
 import type { Phase, Progress } from './run-record.ts';
-import type { Evidence, Obligation } from '../obligations/obligation.ts';
+import type { Evidence, Obligation } from '../requirements/requirement.ts';
 
 export type Injector = Pick<System, 'inject' | 'undo'>;
 

@@ -10,9 +10,9 @@ import type { System } from '../../cluster/system.ts';
 import { Runner, type RunnerOptions } from './runner.ts';
 import type { Progress } from './run-record.ts';
 import type { Plan } from '../plan/plan.ts';
-import { planOf, runPlan } from './map-plan.case.ts';
+import { planOf, runPlan } from './fixtures/map-plan.case.ts';
 import { RunClock } from './run-clock.ts';
-import { measureAvailability } from './availability.ts';
+import { measureAvailability } from './outages/availability.ts';
 
 const JOINING = { state: 'joining' } as NodeStatus;
 

@@ -12,7 +12,7 @@ import type { Plan } from '../../runner/plan/plan.ts';
 import { readSteps, summarizeHandovers } from './read-steps.ts';
 import { type CutRun, listRepeated, type Recipe, type Step } from './recipe.ts';
 import { getSymptom, isInternal } from '../trials/symptom.ts';
-import { listScheduledEvents, withRecordedTour } from '../trials/recorded-tour.ts';
+import { listScheduledEvents, withRecordedTour } from '../trials/recorded-final-partitions.ts';
 import type { FailedRun } from '../trials/failed-run.ts';
 
 export interface RunToCut extends Omit<FailedRun, 'directory'>, Pick<Recipe, 'knobs'> {

@@ -3,7 +3,7 @@ import { joinList } from '../../base/format.ts';
 import { hasStepTriggers } from '../../nemesis/fault.ts';
 import { aimAtOneNode } from '../../nemesis/groups.ts';
 import { withSteps } from './plan-trial.ts';
-import { removeKnobs } from '../../runner/plan/plan-knobs.ts';
+import { removeKnobs } from '../../runner/plan/plan-server-settings.ts';
 import { listRepeated, type Recipe, type Step } from './recipe.ts';
 import { nameWithMoment } from './recipe-text.ts';
 

@@ -1,6 +1,6 @@
 /** Lists what a target declares, and finds the declarations that the runs of a hunt have not tested. */
 import { joinList } from '../../base/format.ts';
-import { formatKnob } from '../../runner/plan/plan-knobs.ts';
+import { formatKnob } from '../../runner/plan/plan-server-settings.ts';
 import type { SearchSpace } from './draw-request.ts';
 import { isHeavy } from './heavy-load.ts';
 import type { Coverage, Declaration } from './hunt-result.ts';

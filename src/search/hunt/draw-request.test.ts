@@ -14,7 +14,7 @@ import { resolveSubject } from '../../runner/setup/resolve-subject.ts';
 import type { TestSetup } from '../../runner/setup/test-setup.ts';
 import { loadWorkload, TARGETS } from '../../runner/setup/user-modules.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
-import { listKnobs } from '../diagnosis/knobs.ts';
+import { listKnobs } from '../diagnosis/server-settings.ts';
 import { listDeclarations } from './declarations.ts';
 import { drawRequest, type SearchSpace } from './draw-request.ts';
 import {
@@ -234,7 +234,7 @@ test.each([
   'search/hunt/draw-nemesis',
   'search/hunt/first-rounds',
   'nemesis/schedules/adaptive-schedule',
-  'runner/run/conditions/reactions',
+  'runner/run/faults/conditions/reactions',
   'nemesis/schedules/episode-schedule',
   'nemesis/presets',
   'runner/plan/fault-set',

@@ -5,7 +5,7 @@
  */
 import { given } from '../../base/given.ts';
 import { type Random, random } from '../../base/random.ts';
-import { applyKnobs, drawKnobs, type Knobs } from '../../runner/plan/plan-knobs.ts';
+import { applyKnobs, drawKnobs, type Knobs } from '../../runner/plan/plan-server-settings.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import type { KnobSetting } from '../../runner/plan/subject.ts';
 import {

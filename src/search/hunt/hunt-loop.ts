@@ -33,7 +33,7 @@ import {
 import { JobLimit, WINDOW_MS } from '../trials/job-limit.ts';
 import { formatRepeatCommand, type PlanRequest } from '../../runner/plan/plan-request.ts';
 import { Diagnosis } from '../diagnosis/diagnosis.ts';
-import { listKnobs } from '../diagnosis/knobs.ts';
+import { listKnobs } from '../diagnosis/server-settings.ts';
 import { type RoundOutcome, type RunTask, createWastedRound } from './hunt-task.ts';
 import type { DrawFailure } from '../trials/failed-run.ts';
 import type { WorkerPool } from './worker-pool.ts';

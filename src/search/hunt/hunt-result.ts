@@ -2,8 +2,8 @@
 import type { Verdict } from '../../checkers/verdict.ts';
 import type { StepCoverage } from '../../nemesis/step-coverage.ts';
 import type { DiagnosisResult } from '../diagnosis/diagnosis-result.ts';
-import type { OwedFault } from '../../runner/obligations/owed-faults.ts';
-import type { ExitGroup } from '../../runner/run/excused-exits.ts';
+import type { OwedFault } from '../../runner/requirements/required-faults.ts';
+import type { ExitGroup } from '../../runner/run/verdict/excused-exits.ts';
 import type { Shard } from '../../runner/setup/shard.ts';
 import type { PlanSize } from '../trials/explicit-plan.ts';
 

@@ -1,7 +1,7 @@
 /** Adds up the runs of a hunt. A single run is a tally too, so the same addition also merges the shards of a hunt. */
 import { given } from '../../base/given.ts';
 import { addStepCoverage } from '../../nemesis/step-coverage.ts';
-import { addExitGroups } from '../../runner/run/excused-exits.ts';
+import { addExitGroups } from '../../runner/run/verdict/excused-exits.ts';
 import type { PlanSize } from '../trials/explicit-plan.ts';
 import type { ClassifiedRun } from './classify-run.ts';
 import type {

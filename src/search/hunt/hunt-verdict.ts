@@ -4,9 +4,9 @@ import { MISSED_SERVER } from './classify-run.ts';
 import { describeUntested } from './declarations.ts';
 import type { FailureGroup, GroupStatus, HuntResult } from './hunt-result.ts';
 import { countUseful, listKinds, type Tally } from './hunt-tally.ts';
-import { listWeaknesses, type Obligation } from '../../runner/obligations/obligation.ts';
-import { findMissingFaults, type OwedFault } from '../../runner/obligations/owed-faults.ts';
-import { explainWeakExits } from '../../runner/run/excused-exits.ts';
+import { listWeaknesses, type Obligation } from '../../runner/requirements/requirement.ts';
+import { findMissingFaults, type OwedFault } from '../../runner/requirements/required-faults.ts';
+import { explainWeakExits } from '../../runner/run/verdict/excused-exits.ts';
 import { NOT_ATOMIC } from '../../checkers/serial/serial-events.ts';
 
 export type Conclusion = Tally & Pick<HuntResult, 'valid' | 'why' | 'weak' | 'weakReason'>;

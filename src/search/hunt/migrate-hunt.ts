@@ -1,4 +1,4 @@
-/** Converts the result of a hunt that any release has stored to today's type, as `runner/run/migrate.ts` does for runs. */
+/** Converts the result of a hunt that any release has stored to today's type, as `runner/run/results/migrate.ts` does for runs. */
 import type { Coverage, HuntResult } from './hunt-result.ts';
 import { UNFINISHED } from './hunt-verdict.ts';
 

@@ -32,7 +32,8 @@ const DURABLE = { isolatesRuns: true, survives: { data: 'disk' } };
 let targets = 0;
 function writeTarget(defect: string, members: object): string {
   const file = join(store, `target-${targets++}.ts`);
-  const source = new URL('../../runner/run/defective-target.case.ts', import.meta.url).pathname;
+  const source = new URL('../../runner/run/fixtures/defective-target.case.ts', import.meta.url)
+    .pathname;
   writeFileSync(
     file,
     `import { defectiveTarget } from ${JSON.stringify(source)};

@@ -9,7 +9,7 @@ import type { Plan } from '../../runner/plan/plan.ts';
 import type { TestSetup } from '../../runner/setup/test-setup.ts';
 import { fuzzRun } from '../../runner/fuzz-run.ts';
 import type { FuzzResult, FuzzRunOptions } from '../../runner/fuzz-types.ts';
-import { SharedNemesis } from '../../runner/run/shared-nemesis.ts';
+import { SharedNemesis } from '../../runner/run/faults/shared-nemesis.ts';
 import { canRunInParallel, holdsUserData } from '../../base/deployment-facts.ts';
 import { type SharedRun, WarmCluster } from './warm-cluster.ts';
 

@@ -25,8 +25,8 @@ import type { Plan } from '../../runner/plan/plan.ts';
 import type { TestSetup } from '../../runner/setup/test-setup.ts';
 import { prepareTest } from '../../extensions/extensions.ts';
 import type { FuzzResult, FuzzRunOptions } from '../../runner/fuzz-types.ts';
-import { groupExits } from '../../runner/run/excused-exits.ts';
-import { type FaultResult, listViewChanges } from '../../runner/run/results.ts';
+import { groupExits } from '../../runner/run/verdict/excused-exits.ts';
+import { type FaultResult, listViewChanges } from '../../runner/run/results/results.ts';
 import { makeExplicit, sizeOf } from '../trials/explicit-plan.ts';
 import { createRunIn } from '../../history/store.ts';
 import {

@@ -14,7 +14,7 @@ import {
   type PlanContext,
 } from '../../runner/plan/plan-context.ts';
 import { oweUnsupportedPartition } from '../../runner/plan/plan-faults.ts';
-import type { OwedFault } from '../../runner/obligations/owed-faults.ts';
+import type { OwedFault } from '../../runner/requirements/required-faults.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { planTimeUnit } from '../../runner/plan/plan-failover.ts';
 import { canSteerLoad } from '../../runner/plan/plan-handovers.ts';
@@ -35,7 +35,7 @@ import type { TestSetup } from '../../runner/setup/test-setup.ts';
 import { loadWorkload, WORKLOADS } from '../../runner/setup/user-modules.ts';
 import { canCheck } from '../../runner/plan/history-header.ts';
 import type { ModeChoice, SearchSpace, WorkloadChoice } from './draw-request.ts';
-import { selectKnobs } from '../../runner/plan/plan-knobs.ts';
+import { selectKnobs } from '../../runner/plan/plan-server-settings.ts';
 import { isHeavy } from './heavy-load.ts';
 import type { Skipped } from './hunt-result.ts';
 import { findSuiteMode } from '../../extensions/suite/extension.ts';

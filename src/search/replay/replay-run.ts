@@ -6,8 +6,8 @@ import { existsSync } from 'node:fs';
 import { buildInfo } from '../../runner/setup/build-info.ts';
 import { fuzzRun } from '../../runner/fuzz-run.ts';
 import type { FuzzObserver, FuzzResult, FuzzRunOptions } from '../../runner/fuzz-types.ts';
-import { readRunToRepeat } from '../../runner/run/read-run.ts';
-import type { Results } from '../../runner/run/results.ts';
+import { readRunToRepeat } from '../../runner/run/results/read-run.ts';
+import type { Results } from '../../runner/run/results/results.ts';
 import { requireReplayable } from '../../extensions/restore-request.ts';
 import { restoreSetup } from '../../extensions/extensions.ts';
 

@@ -17,7 +17,7 @@ import {
   sizeOf,
   withOperations,
 } from '../trials/explicit-plan.ts';
-import { withRecordedTour } from '../trials/recorded-tour.ts';
+import { withRecordedTour } from '../trials/recorded-final-partitions.ts';
 
 export interface ShrinkPlanOptions {
   /** Returns the plan or a variant of it that fails like the original, or undefined if it passes. */

@@ -15,7 +15,7 @@ import { replaceDirectory } from '../../history/replace-directory.ts';
 import { runDirectory } from '../../history/store.ts';
 import { writeAtomically } from '../../history/write-atomically.ts';
 import { BestEffort } from '../../runner/run/best-effort.ts';
-import { readPlan, readRunToRepeat } from '../../runner/run/read-run.ts';
+import { readPlan, readRunToRepeat } from '../../runner/run/results/read-run.ts';
 import { requireReplayable } from '../../extensions/restore-request.ts';
 import { searchReal } from './search-real.ts';
 import { type ExplicitPlan, makeExplicit, sizeOf } from '../trials/explicit-plan.ts';

@@ -7,8 +7,12 @@ import type { FuzzResult } from '../../runner/fuzz-types.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { makeExplicit, type PlanSize, sizeOf } from './explicit-plan.ts';
 import { selectAnomalies, type SoughtFailure } from './symptom.ts';
-import { findMissingFaults, listEffects, oweKinds } from '../../runner/obligations/owed-faults.ts';
-import { checkDiskSteps } from '../../runner/obligations/fault-targets.ts';
+import {
+  findMissingFaults,
+  listEffects,
+  oweKinds,
+} from '../../runner/requirements/required-faults.ts';
+import { checkDiskSteps } from '../../runner/requirements/fault-targets.ts';
 
 export interface Expectation extends SoughtFailure {
   /** The trial cannot pass unless each kind among these faults has taken effect. */

@@ -6,7 +6,7 @@ import { readHistory } from '../../history/read.ts';
 import type { RunDirectory } from '../../history/store.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { BestEffort } from '../../runner/run/best-effort.ts';
-import { readRunToRepeat } from '../../runner/run/read-run.ts';
+import { readRunToRepeat } from '../../runner/run/results/read-run.ts';
 
 export interface FailedRun {
   readonly directory: RunDirectory;

@@ -7,7 +7,7 @@ import { runDirectory } from '../../history/store.ts';
 import { pageFile } from '../../report/html/read-report.ts';
 import { replaceLinks } from '../../report/html/run-links.ts';
 import { removeRuns } from '../../kv/replay/stored-runs.ts';
-import { readPlan, readResults } from '../../runner/run/read-run.ts';
+import { readPlan, readResults } from '../../runner/run/results/read-run.ts';
 import { keepSnapshot } from '../../extensions/exact/exact-record.ts';
 import { packRun } from './archive.ts';
 import { FILE_POLICY, SECURITY_HEADERS, rejectionReason } from './guard.ts';

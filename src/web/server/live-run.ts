@@ -4,7 +4,7 @@ import type { HistoryEvent, NemesisEvent } from '../../history/event.ts';
 import { runDirectory } from '../../history/store.ts';
 import { formatFault } from '../../nemesis/fault-text.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
-import { readPlan } from '../../runner/run/read-run.ts';
+import { readPlan } from '../../runner/run/results/read-run.ts';
 
 export interface RunProgress {
   /** The numbers of operations invoked so far and planned in total. */

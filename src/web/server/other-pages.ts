@@ -3,7 +3,7 @@ import { formatBytes, plural } from '../../base/format.ts';
 import { type Html, html } from '../../report/html/html.ts';
 import { comparedRows } from '../../report/side-by-side.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
-import type { Results } from '../../runner/run/results.ts';
+import type { Results } from '../../runner/run/results/results.ts';
 import { runUrl, primaryUrl, runRow, servedPage, verdictLabel } from './page-parts.ts';
 import type { StoredRun } from './stored-runs.ts';
 

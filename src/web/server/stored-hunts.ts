@@ -3,7 +3,7 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { HUNT_FILES, HUNT_FORMAT, type HuntResult } from '../../search/hunt/hunt-result.ts';
 import { migrateHunt } from '../../search/hunt/migrate-hunt.ts';
-import { readDocument } from '../../runner/run/read-run.ts';
+import { readDocument } from '../../runner/run/results/read-run.ts';
 import { type Html, html } from '../../report/html/html.ts';
 import { table } from '../../report/html/tables.ts';
 import { describeTime, huntHeadline } from '../../report/hunt/hunt-summary.ts';

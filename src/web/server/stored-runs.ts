@@ -5,7 +5,7 @@ import { jepsenRuns } from '../../history/jepsen-store.ts';
 import { runDirectory, runsIn } from '../../history/store.ts';
 import { type StoredRunSummary, summarizeStoredRun } from '../../kv/replay/stored-runs.ts';
 import { summarizeAnomalies } from '../../report/verdict-text.ts';
-import { readResults } from '../../runner/run/read-run.ts';
+import { readResults } from '../../runner/run/results/read-run.ts';
 
 export interface StoredRun extends StoredRunSummary {
   /** The run's slash-separated path in the store, such as `rmw/20261222T201357Z-2`. */

@@ -9,7 +9,7 @@ import { runTool } from '../../../cluster/netns/tool.ts';
 import { makePlan } from '../../../runner/plan/make-plan.ts';
 import type { Plan } from '../../../runner/plan/plan.ts';
 import type { TestSetup } from '../../../runner/setup/test-setup.ts';
-import { LogWatcher } from '../../../runner/run/log-times.ts';
+import { LogWatcher } from '../../../runner/run/logs/log-times.ts';
 import { recordRun } from '../../../runner/run/record-run.ts';
 import { restoreSetup } from '../../extensions.ts';
 import type { Progress } from '../../../runner/run/run-record.ts';

@@ -1,5 +1,5 @@
 /** Describes a dependency that a process uses without the relay, and how to change that. It is pure. */
-import type { Obligation } from '../../../runner/obligations/obligation.ts';
+import type { Obligation } from '../../../runner/requirements/requirement.ts';
 import { type Endpoint, formatEndpoint } from './addresses.ts';
 import type { Candidate } from './follow.ts';
 import type { Bypass } from './relay.ts';

@@ -12,7 +12,7 @@ import { describeFault, describeMoment } from '../fault-text.ts';
 import type { KeyState } from '../key-statuses.ts';
 import type { Step } from '../relay/link.ts';
 import type { Services } from '../services.ts';
-import { nameGroup } from '../step-obligations.ts';
+import { nameGroup } from '../step-requirements.ts';
 import type { Tracer } from '../tracer.ts';
 import {
   BLOCKED_MS,

@@ -2,7 +2,7 @@
  * Decides which call on a key a step belongs to. It is pure. Only the step that a schedule aims at is ever held, so a wrong
  * decision can cost coverage, but cannot block the application.
  */
-import { nameGroup } from '../step-obligations.ts';
+import { nameGroup } from '../step-requirements.ts';
 import type { Message } from '../message.ts';
 import type { AttributedStep, Call } from './call.ts';
 

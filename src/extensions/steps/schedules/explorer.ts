@@ -6,7 +6,7 @@ import type {
   Schedule,
   ScheduleKind,
 } from '../../../checkers/steps/step-events.ts';
-import type { Reach } from '../step-obligations.ts';
+import type { Reach } from '../step-requirements.ts';
 import { listEarlyRaces, listTasks, type Permission, type Task } from './catalog.ts';
 import type { Footprint } from './footprint.ts';
 import { Limits, type Probe } from './limits.ts';

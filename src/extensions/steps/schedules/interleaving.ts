@@ -2,7 +2,7 @@
 import { listTables } from '../../../checkers/steps/shapes.ts';
 import type { Interleaving } from '../../test-file/shared-session.ts';
 import type { Step } from '../relay/link.ts';
-import { nameGroup } from '../step-obligations.ts';
+import { nameGroup } from '../step-requirements.ts';
 import type { AttributedStep, Call } from './call.ts';
 import { getFootprint } from './footprint.ts';
 

@@ -6,7 +6,7 @@ import {
   type Subject,
 } from '../../../checkers/serial/serial-events.ts';
 import type { ScheduleCoverage, ScheduleKind } from '../../../checkers/steps/step-events.ts';
-import type { Reach } from '../step-obligations.ts';
+import type { Reach } from '../step-requirements.ts';
 import type { Task } from './catalog.ts';
 import type { Performed } from './performed.ts';
 

@@ -5,7 +5,7 @@ import type { Plan } from '../../../runner/plan/plan.ts';
 import type { RunControls } from '../../../runner/run/run-extension.ts';
 import type { Progress } from '../../../runner/run/run-record.ts';
 import { LIMIT_MS } from '../plan-steps.ts';
-import type { Reach } from '../step-obligations.ts';
+import type { Reach } from '../step-requirements.ts';
 import { describeFirings, findFirings, listDirectKeys } from './firings.ts';
 import { nameTrap } from './shape-census.ts';
 import { KILL_PASS } from './trap-order.ts';

@@ -5,7 +5,7 @@ import { staggerSteps } from '../../../nemesis/step-coverage.ts';
 import { Budget, type TimeLimits } from '../budget.ts';
 import { poll } from '../clock.ts';
 import type { Permission } from '../schedules/catalog.ts';
-import { nameGroup } from '../step-obligations.ts';
+import { nameGroup } from '../step-requirements.ts';
 import { type ArmedTrap, ArmedTraps, type Trip } from './armed-traps.ts';
 import type { Firing } from './firings.ts';
 import { type GateOptions, SettlingGate } from './settling-gate.ts';

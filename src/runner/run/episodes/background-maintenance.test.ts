@@ -1,0 +1,54 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { random } from '../../../base/random.ts';
+import { BackgroundMaintenance } from './background-maintenance.ts';
+import type { FaultRecord } from '../faults/fault-record.ts';
+
+beforeEach(() => void vi.useFakeTimers({ now: 0 }));
+afterEach(() => void vi.useRealTimers());
+
+/** Starts the maintenance of three nodes, of which a fault affects n1. */
+function start(callMs: number) {
+  const calls: { node: string; name: string; startMs: number }[] = [];
+  const maintenance = new BackgroundMaintenance({
+    system: {
+      nodes: ['n1', 'n2', 'n3'],
+      nowNs: () => Date.now() * 1e6,
+      at(ns, fn) {
+        const timer = setTimeout(fn, ns / 1e6 - Date.now());
+        return () => clearTimeout(timer);
+      },
+      async maintain(node, name) {
+        calls.push({ node, name, startMs: Date.now() });
+        await new Promise((resolve) => setTimeout(resolve, callMs));
+        if (name === 'vacuum') throw new Error('permission denied');
+      },
+    },
+    names: ['compact', 'vacuum'],
+    random: random(1),
+    listActiveFaults: () => [{ nodes: ['n1'] } as unknown as FaultRecord],
+    onCall() {},
+  });
+  maintenance.start();
+  return { maintenance, calls };
+}
+
+test.each([1, 100, 3000])('calls of %i ms take at most a fifth of the time', async (callMs) => {
+  const { maintenance, calls } = start(callMs);
+  await vi.advanceTimersByTimeAsync(120_000);
+  for (const [i, { startMs }] of calls.slice(1).entries())
+    expect(startMs - calls[i]!.startMs).toBeGreaterThanOrEqual(5 * callMs);
+  expect(new Set(calls.map(({ node }) => node))).toEqual(new Set(['n2', 'n3']));
+  const [compact, vacuum] = maintenance.records;
+  expect(compact!.succeeded).toBeGreaterThan(2);
+  expect(vacuum).toEqual({ name: 'vacuum', succeeded: 0, error: 'permission denied' });
+});
+
+test('stopping waits for the call in flight, and no other follows', async () => {
+  const { maintenance, calls } = start(3000);
+  await vi.advanceTimersByTimeAsync(1000);
+  let stoppedMs = 0;
+  maintenance.stop(() => (stoppedMs = Date.now()));
+  await vi.advanceTimersByTimeAsync(60_000);
+  expect(calls).toHaveLength(1);
+  expect(stoppedMs).toBe(calls[0]!.startMs + 3000);
+});

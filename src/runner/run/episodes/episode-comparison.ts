@@ -1,0 +1,176 @@
+/**
+ * Compares the replicas after each episode, because a later snapshot may repair one before the run ends. The load and the
+ * faults continue meanwhile. A *marker* is a write that follows the acknowledgement of some write-once keys, so a replica
+ * that shows it cannot merely lag behind those. A simulated system has independent keys, so this may use promises.
+ */
+import type { NodeName } from '../../../base/operation.ts';
+import type { Peek } from '../../../cluster/target.ts';
+import { killsNodes } from '../../../nemesis/constraints.ts';
+import type { Fault } from '../../../nemesis/fault.ts';
+import { RESERVED_KEYS, sleep } from '../../clients/send.ts';
+import type { WriteTemplate } from '../../clients/write-template.ts';
+import type { Plan } from '../../plan/plan.ts';
+import { differ, peekCopy, showsKey } from '../final/compare-peeks.ts';
+import { type ConfirmingRun, confirmDivergence } from './confirm-divergence.ts';
+import type { FaultRecord } from '../faults/fault-record.ts';
+import { finalWrite } from '../final/final-write.ts';
+import type { Load } from '../load/load.ts';
+
+export interface ComparedRun extends ConfirmingRun {
+  readonly plan: Plan;
+  readonly load: Pick<Load, 'write' | 'writeOnce'>;
+  listActiveFaults(): readonly FaultRecord[];
+  /** Receives the lines of `events.jsonl`. */
+  sample(line: Readonly<Record<string, unknown>>): void;
+  /** Called once the samples of a divergence have been recorded. */
+  onDivergence(): void;
+}
+
+/** The state of one comparison, which all nodes share. */
+interface Scan {
+  readonly marker: number;
+  /** The keys to compare, the newest first. */
+  readonly keys: readonly number[];
+  /** The first copy that any node has returned, by key. */
+  readonly copies: Map<number, Peek>;
+  differingKey?: number;
+}
+
+const FIRST_MARKER = RESERVED_KEYS.markers;
+const POLL_NS = 100e6;
+
+export class EpisodeComparison {
+  readonly #run: ComparedRun;
+  /** The id of the last fault of each episode. */
+  readonly #lastFaults = new Map<number, number>();
+  /** The episodes whose last fault has started. */
+  readonly #ending = new Set<number>();
+  /** For each node, the number of acknowledged keys that it has been compared on. */
+  readonly #compared = new Map<NodeName, number>();
+  /** The last fault of an episode that has ended since the current comparison began. */
+  #due: { readonly episode: number; readonly nodes: readonly NodeName[] } | undefined;
+  #nextMarker = FIRST_MARKER;
+  #isComparing = false;
+  #hasDiverged = false;
+
+  constructor(run: ComparedRun) {
+    this.#run = { ...run, system: skipStoppingNodes(run) };
+    for (const fault of run.plan.faults) {
+      const number = findEpisode(fault);
+      if (number !== undefined && !fault.accompanies) this.#lastFaults.set(number, fault.id);
+    }
+  }
+
+  /** Called when a fault has been healed on `nodes`, or has been left out. */
+  onHealed(healed: Fault, nodes: readonly NodeName[]): void {
+    const number = findEpisode(healed);
+    if (number === undefined || this.#hasDiverged) return;
+    if (this.#lastFaults.get(number) === healed.id) this.#ending.add(number);
+    const isActive = this.#run
+      .listActiveFaults()
+      .some(({ fault }) => findEpisode(fault) === number);
+    if (isActive || !this.#ending.delete(number)) return;
+    this.#due = { episode: number, nodes };
+    if (!this.#isComparing) void this.#compareWhileDue();
+  }
+
+  async #compareWhileDue(): Promise<void> {
+    this.#isComparing = true;
+    while (this.#due !== undefined && !this.#hasDiverged && !this.#run.isOver()) {
+      const { episode, nodes } = this.#due;
+      this.#due = undefined;
+      await this.#compare(episode, nodes);
+    }
+    this.#isComparing = false;
+  }
+
+  async #compare(episode: number, disturbed: readonly NodeName[]): Promise<void> {
+    const run = this.#run;
+    const { write, writeOnce } = run.load;
+    const keys = writeOnce?.acknowledged.toReversed() ?? [];
+    if (write === undefined || keys.length === 0) return;
+    const marker = await this.#writeMarker(write, disturbed);
+    if (marker === undefined) return;
+    const scan: Scan = { marker, keys, copies: new Map() };
+    const counts = await Promise.all(
+      run.system.nodes.map(async (node) => [node, await this.#scan(node, scan)]),
+    );
+    run.sample({ type: 'comparison', episode, keys: Object.fromEntries(counts) });
+    const key = scan.differingKey;
+    if (key === undefined) return;
+    this.#hasDiverged = await confirmDivergence(run, { episode, marker, write: write(key) });
+    if (this.#hasDiverged) run.onDivergence();
+  }
+
+  /** Returns the marker's key, if a node has accepted it. The disturbed nodes may still be down, so they are tried last. */
+  async #writeMarker(
+    write: WriteTemplate,
+    disturbed: readonly NodeName[],
+  ): Promise<number | undefined> {
+    const { system, plan, isOver } = this.#run;
+    const avoided = [...disturbed, ...this.#run.listActiveFaults().flatMap(({ nodes }) => nodes)];
+    const rank = (node: NodeName): number => Number(avoided.includes(node));
+    const { key } = await finalWrite({
+      system,
+      nodes: system.nodes.toSorted((a, b) => rank(a) - rank(b)),
+      write: () => write(this.#nextMarker++),
+      awaitReplicas: false,
+      timeoutNs: plan.final.timeoutMs * 1e6,
+      isCancelled: isOver,
+    });
+    return key;
+  }
+
+  /** Compares the node's copies with those of the nodes that were faster, and returns how many it has read. */
+  async #scan(node: NodeName, scan: Scan): Promise<number> {
+    const { system, isOver } = this.#run;
+    const { keys, copies } = scan;
+    if (!(await this.#awaitMarker(node, scan))) return 0;
+    const newKeys = keys.length - (this.#compared.get(node) ?? 0);
+    for (const [i, key] of keys.entries()) {
+      // The older keys must not delay the comparison after the next episode.
+      const isSuperseded = this.#due !== undefined && i >= newKeys;
+      if (isSuperseded || isOver() || scan.differingKey !== undefined) return i;
+      const copy = await peekCopy(system, node, key);
+      if (copy === undefined) return i;
+      if (differ([copies.getOrInsert(key, copy), copy])) scan.differingKey ??= key;
+      if (i + 1 === newKeys) this.#compared.set(node, keys.length);
+    }
+    return keys.length;
+  }
+
+  /** A node that still lags when the next episode ends is left to the comparison after that. */
+  async #awaitMarker(node: NodeName, scan: Scan): Promise<boolean> {
+    const { system, isOver } = this.#run;
+    while (!(await showsKey(system, node, scan.marker))) {
+      if (this.#due !== undefined || isOver() || scan.differingKey !== undefined) return false;
+      await sleep(system, POLL_NS);
+    }
+    return true;
+  }
+}
+
+function findEpisode({ episode, repetition }: Fault): number | undefined {
+  return episode?.number ?? repetition;
+}
+
+/**
+ * Returns the system with a `peek` that fails on the nodes that a fault stops or removes. The workload may never use such
+ * a read, and one that arrives during a shutdown crashes etcd, for example.
+ */
+function skipStoppingNodes(run: ComparedRun): ComparedRun['system'] {
+  const { system } = run;
+  // A fault on the leader has no nodes until it has been injected.
+  const stops = ({ fault, nodes }: FaultRecord, node: NodeName): boolean =>
+    (killsNodes(fault) || fault.kind === 'member') && (nodes.includes(node) || nodes.length === 0);
+  return {
+    nodes: system.nodes,
+    nowNs: () => system.nowNs(),
+    at: (ns, fn) => system.at(ns, fn),
+    session: (node) => system.session(node),
+    peek(node, key, done) {
+      if (run.listActiveFaults().some((record) => stops(record, node))) done({ error: 'stopping' });
+      else system.peek?.(node, key, done);
+    },
+  };
+}

@@ -1,0 +1,144 @@
+/** Waits for the disk steps that trigger faults, and counts all steps by the phase of their node. */
+import type { NodeName } from '../../../base/operation.ts';
+import { type Random, random } from '../../../base/random.ts';
+import { sleep, waitUntil } from '../../../base/timers.ts';
+import type { SystemDisks } from '../../../cluster/system.ts';
+import type { DiskRequest, DiskResult } from '../../../nemesis/disk-requests.ts';
+import type { StepTrigger } from '../../../nemesis/disk-steps.ts';
+import {
+  addStepCoverage,
+  addSteps,
+  aimTrap,
+  MAX_STEP_DELAY_MS,
+  NO_STEPS,
+  type StepCoverage,
+  type StepPhase,
+} from '../../../nemesis/step-coverage.ts';
+
+/** How long a fault waits for a step of a running node. */
+const STEP_TIMEOUT_MS = MAX_STEP_DELAY_MS + 1000;
+const RECOVERY_TIMEOUT_MS = 30_000;
+/** A node serves before it has caught up and its clients have ended their backoff, so its recovery lasts this much longer. */
+const CATCH_UP_MS = 800;
+const POLL_INTERVAL_MS = 100;
+
+/** A period in which a node's steps belong to one phase. */
+interface Period {
+  readonly phase: StepPhase;
+  /** Resolves when a recovery has ended. */
+  ended?: Promise<void>;
+  steps?: readonly string[];
+}
+
+export class StepTriggers {
+  /** The steps of this run. */
+  coverage = NO_STEPS;
+  readonly #disks: SystemDisks;
+  readonly #earlier: StepCoverage | undefined;
+  readonly #random: Random;
+  readonly #periods = new Map<NodeName, Period>();
+  /** The steps that every complete recovery has had. Those of a state transfer are not among them. */
+  #usual: readonly string[] | undefined;
+
+  /** `earlier` has the steps of other runs of the same system, so that this one can try others first. */
+  constructor(disks: SystemDisks, seed: string, earlier: StepCoverage | undefined) {
+    this.#disks = disks;
+    this.#random = random(seed);
+    this.#earlier = earlier;
+  }
+
+  /** Starts counting the steps of these nodes. */
+  start(nodes: readonly NodeName[]): void {
+    for (const node of new Set(nodes)) {
+      this.#periods.set(node, { phase: 'running' });
+      void this.#request(node, { op: 'trap' });
+    }
+  }
+
+  /** Sets a trap. For a step of a recovery, this must precede the restart. */
+  async arm(node: NodeName, trigger: StepTrigger): Promise<void> {
+    const period = this.#periods.get(node);
+    if (period === undefined) return;
+    const known = addStepCoverage(this.#earlier, this.coverage);
+    const trap =
+      trigger.skips === undefined
+        ? aimTrap(trigger, known, period.phase, this.#random)
+        : { ...trigger, usual: this.#usual ?? [] };
+    await this.#collect(node, { op: 'trap', trap });
+  }
+
+  /** Resolves when no node is recovering, so that the next crash leaves a quorum. */
+  async awaitRecoveries(): Promise<void> {
+    for (const { ended } of this.#periods.values()) await ended;
+  }
+
+  /** Resolves with the step before which the node has stopped, or with undefined if it took no such step in this phase. */
+  async awaitStep(node: NodeName, waitNs = 0): Promise<string | undefined> {
+    const period = this.#periods.get(node);
+    const usualMs = period?.phase === 'recovery' ? RECOVERY_TIMEOUT_MS : STEP_TIMEOUT_MS;
+    const timeoutMs = Math.max(usualMs, Math.round(waitNs / 1e6));
+    const { detail } = await this.#request(node, { op: 'await-trap', timeoutMs });
+    if (period === undefined || this.#periods.get(node) !== period) return undefined;
+    // A new period keeps the end of the recovery from removing the trap before the node is killed.
+    this.#periods.set(node, { phase: period.phase });
+    return detail;
+  }
+
+  /** Removes the node's trap, and counts its steps so far. */
+  disarm(node: NodeName): Promise<void> {
+    return this.#collect(node, { op: 'trap' });
+  }
+
+  /** Records that a fault has killed the node, possibly before a step. */
+  async onCrash(node: NodeName, step: string | undefined): Promise<void> {
+    const period = this.#periods.get(node);
+    if (period === undefined) return;
+    if (step !== undefined)
+      this.coverage = addSteps(this.coverage, period.phase, { [step]: { crashed: 1 } });
+    const collecting = this.#collect(node, { op: 'trap', wasKilled: true });
+    this.#periods.set(node, { phase: 'recovery' });
+    await collecting;
+  }
+
+  onRestart(node: NodeName): void {
+    const period = this.#periods.get(node);
+    if (period?.phase === 'recovery') period.ended ??= this.#followRecovery(node, period);
+  }
+
+  /** Removes all traps, and counts the remaining steps. */
+  stop(): void {
+    for (const node of this.#periods.keys()) void this.disarm(node);
+    this.#periods.clear();
+  }
+
+  async #followRecovery(node: NodeName, period: Period): Promise<void> {
+    const isCancelled = (): boolean => this.#periods.get(node) !== period;
+    const serves = (): Promise<boolean> => this.#disks.serves(node).catch(() => false);
+    await waitUntil(serves, {
+      intervalMs: POLL_INTERVAL_MS,
+      timeoutMs: RECOVERY_TIMEOUT_MS,
+      isCancelled,
+    });
+    if (!isCancelled()) await sleep(CATCH_UP_MS);
+    if (isCancelled()) return;
+    void this.disarm(node).then(() => {
+      const { steps = [] } = period;
+      this.#usual = this.#usual?.filter((step) => steps.includes(step)) ?? steps;
+    });
+    this.#periods.set(node, { phase: 'running' });
+  }
+
+  async #collect(node: NodeName, request: DiskRequest): Promise<void> {
+    const period = this.#periods.get(node);
+    if (period === undefined) return;
+    const { counters } = await this.#request(node, request);
+    period.steps = Object.keys(counters);
+    const steps = Object.entries(counters).map(([step, seen]) => [step, { seen }]);
+    this.coverage = addSteps(this.coverage, period.phase, Object.fromEntries(steps));
+  }
+
+  /** A request fails only if the disk is lost, which ends the run, or has no traps, which makes the verdict unknown. */
+  #request(node: NodeName, request: DiskRequest): Promise<DiskResult> {
+    return this.#disks.request(node, request).catch(() => ({ counters: {} }));
+  }
+}

@@ -1,0 +1,79 @@
+/**
+ * Converts the plans and results that any release has stored to today's types. It is the only code that knows their
+ * earlier forms, and every reader of a stored run, recipe or shard calls it. The files themselves are never rewritten.
+ *
+ * A damaged document may lack any field, and its readers report that, so nothing here requires one.
+ */
+import type { NodeName } from '../../../base/operation.ts';
+import { nameKind } from '../../../nemesis/fault.ts';
+import type { Plan } from '../../plan/plan.ts';
+import type { SimConditions } from '../../plan/sim-conditions.ts';
+import type { FaultResult, Results } from './results.ts';
+
+type Optional<T, K extends keyof T> = Omit<T, K> & Partial<Pick<T, K>>;
+type Services = NonNullable<Plan['services']>;
+
+interface StoredServices extends Optional<Omit<Services, 'kubernetes'>, 'images'> {
+  readonly kubernetes?: Optional<NonNullable<Services['kubernetes']>, 'withoutVolume'>;
+}
+
+export interface StoredPlan extends Optional<Omit<Plan, 'sim' | 'services'>, 'revision'> {
+  readonly sim?: Optional<SimConditions, 'bootUs'>;
+  readonly services?: StoredServices;
+}
+
+export interface StoredResults extends Optional<
+  Omit<Results, 'leaders' | 'services'>,
+  'finalReads' | 'longestFaultMs' | 'onlineViolation' | 'deferredChecks'
+> {
+  readonly services?: StoredServices;
+  readonly leaders?: readonly (
+    | { readonly node: NodeName; readonly term: string }
+    | { readonly node: NodeName; readonly of: string }
+  )[];
+  readonly seen?: Results['onlineViolation'];
+  readonly judgedLate?: Results['deferredChecks'];
+}
+
+export function migratePlan({ sim, services, ...plan }: StoredPlan): Plan {
+  return {
+    ...plan,
+    revision: plan.revision ?? 0,
+    ...(sim && { sim: { bootUs: [], ...sim } }),
+    ...(services && { services: migrateServices(services) }),
+  };
+}
+
+export function migrateResults(stored: StoredResults): Results {
+  const { seen = null, judgedLate = [], leaders, services, ...results } = stored;
+  return {
+    ...results,
+    // With 0, the summary does not mention the final reads.
+    finalReads: results.finalReads ?? 0,
+    longestFaultMs: results.longestFaultMs ?? measureLongestFaults(results.faults),
+    onlineViolation: results.onlineViolation ?? seen,
+    deferredChecks: results.deferredChecks ?? judgedLate,
+    ...(leaders && {
+      leaders: leaders.map((each) => ('of' in each ? { node: each.node, term: each.of } : each)),
+    }),
+    ...(services && { services: migrateServices(services) }),
+  };
+}
+
+function migrateServices({ kubernetes, ...services }: StoredServices): Services {
+  return {
+    images: [],
+    ...services,
+    ...(kubernetes && { kubernetes: { withoutVolume: [], ...kubernetes } }),
+  };
+}
+
+function measureLongestFaults(faults: readonly FaultResult[] = []): Record<string, number> {
+  const longest: Record<string, number> = {};
+  for (const { bitten, startMs, stopMs, ...fault } of faults) {
+    if (!bitten || startMs === null || stopMs === null) continue;
+    const kind = nameKind(fault);
+    longest[kind] = Math.max(longest[kind] ?? 0, Math.round(stopMs - startMs));
+  }
+  return longest;
+}
