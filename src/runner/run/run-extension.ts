@@ -13,7 +13,10 @@ import type { ClientPool } from '../clients/client-pool.ts';
 import type { KeyPool } from '../clients/key-pool.ts';
 import type { FaultPhase } from '../clients/pacers.ts';
 import type { Plan } from '../plan/plan.ts';
-import type { Phase, Progress } from './run-record.ts';
+import type { FaultRecord } from './faults/fault-record.ts';
+import type { WriteOnceKeys } from '../clients/write-once.ts';
+import type { WriteTemplate } from '../clients/write-template.ts';
+import type { Phase, Progress, RunRecord } from './run-record.ts';
 import type { Evidence, Obligation } from '../requirements/requirement.ts';
 
 export type Injector = Pick<System, 'inject' | 'undo'>;
@@ -52,20 +55,20 @@ export interface RunExtension {
   describeOpening?(): Progress['opening'];
   /** Adds the extension's own disturbances to the circumstances of an exit. */
   reviewExit?(exit: ExitEvent): ExitEvent;
-  /** Receives each change of a fault. Of the runs that share their faults, only the first receives them. */
-  onFault?(fault: Fault, nodes: readonly NodeName[], phase: FaultPhase): void;
-  /** The bytes of large values that the system has acknowledged beside the workload's operations. */
-  readonly bulkBytes?: number;
+  /** Receives each change of a fault. It is skipped if its episode no longer needs it. */
+  onFault?(fault: Fault, nodes: readonly NodeName[], phase: FaultPhase | 'skip'): void;
   /** Receives each event of the workload's clients. A completion is passed together with its invocation. */
   onOperation?(event: HistoryEvent, invocation?: HistoryEvent): void;
-  /** Called when no further operation may start. It must be idempotent. */
-  stopLoad?(): void;
+  /** Called when no further operation may start. It must be idempotent. The final phases wait for the promise, if there is one. */
+  stopLoad?(): Promise<void> | void;
   /** Inspects the recovered system, in place of the final reads and the final write. */
   readonly observe?: ((done: () => void) => void) | undefined;
   /** Runs the extension's last phase, which may change or destroy data. */
   conclude?(done: () => void): void;
   /** Called when the run ends, which may be in any phase. Nothing may be recorded afterwards. */
   finish?(): void;
+  /** The work that the extension has done beside the workload's operations. */
+  readonly totals?: Pick<RunRecord, 'bulkBytes' | 'maintenance'>;
   /** Returns what the run must show in order to pass. That must not depend on how far the run got. */
   listObligations?(): readonly Obligation[];
   listEvidence?(): readonly Evidence[];
@@ -88,9 +91,19 @@ export interface OwnLoad {
 /** The run as its extensions see it. */
 export interface RunControls {
   readonly plan: Plan;
-  readonly recorder: Pick<Recorder, 'observe' | 'history'>;
+  readonly system: System;
+  readonly recorder: Pick<Recorder, 'observe' | 'final' | 'history'>;
   readonly keys: Pick<KeyPool, 'retire' | 'takeFresh'>;
   readonly load: Pick<ClientPool, 'pause' | 'startSurge' | 'stopSurge'>;
+  /** The template of the workload's writes, once it has written anything, and its write-once keys. */
+  readonly writes: {
+    readonly write: WriteTemplate | undefined;
+    readonly writeOnce: WriteOnceKeys | undefined;
+  };
+  /** Whether the run shares the cluster and the faults of another run, which acts on the cluster for both. */
+  readonly isFollower: boolean;
+  /** Resolves when the schedule of faults starts, which is after `open`. */
+  readonly faultsStarted: Promise<void>;
   /** These record an operation that the extension performs itself, as one of the workload's. */
   readonly recordInvocation: Recorder['invoke'];
   readonly recordCompletion: Recorder['complete'];
@@ -101,12 +114,20 @@ export interface RunControls {
   /** Returns whether the run must end without waiting for the system, because it was interrupted or is already invalid. */
   isEndingEarly(): boolean;
   hasCrash(): boolean;
+  /** Returns false once the load and the faults have ended. */
+  isWorking(): boolean;
   isFaulty(): boolean;
-  /** Heals the active faults, and postpones the others until the returned function is called. */
-  suspendFaults(): () => void;
+  listActiveFaults(): readonly FaultRecord[];
+  /**
+   * Heals the active faults, and postpones the others until the returned function is called. By default it leaves shared
+   * faults alone, because a routine suspension would deprive the other runs of theirs.
+   */
+  suspendFaults(evenIfShared?: boolean): () => void;
   enter(phase: Phase): void;
   /** Handles an event, such as a note, as if the system had reported it. */
   emit(event: SystemEvent): void;
+  /** Appends a line to `events.jsonl`. */
+  sample(line: Readonly<Record<string, unknown>>): void;
   /** Shows lines to the user while the run continues. */
   announce(lines: readonly string[]): void;
   /** Stops the workload and the faults. */

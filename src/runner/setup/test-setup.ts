@@ -21,6 +21,8 @@ import { type OpenOptions, type Deployment, resolveDeployment, withSurvey } from
 import { withNetworkRemedy } from './network-remedy.ts';
 import { guardSpace, type SpaceReserve } from '../run/load/space-guard.ts';
 import type { Obligation } from '../requirements/requirement.ts';
+import { createBackgroundMaintenance } from '../run/episodes/background-maintenance.ts';
+import { createEpisodeComparison } from '../run/episodes/episode-comparison.ts';
 import { createBulkLoad } from '../run/episodes/bulk-load.ts';
 import { withPayloads } from '../payloads/with-payloads.ts';
 import { warnOfNoPayloads } from '../plan/plan-payloads.ts';
@@ -209,8 +211,13 @@ async function createSetup(
           const attached = await Promise.all(
             extensions.map(async (each) => each.attach?.(attachment)),
           );
-          const bulk = createBulkLoad(plan, context, runTarget);
-          return [...attached, guard, bulk].flatMap((each) => each ?? []);
+          return [
+            ...attached,
+            guard,
+            createBulkLoad(plan, context, runTarget),
+            createBackgroundMaintenance(plan),
+            createEpisodeComparison(plan, subject.independentKeys),
+          ].flatMap((each) => each ?? []);
         },
         open: (target, beforeStart, signal) =>
           deployment.open(plan, target, { ...settings, beforeStart, signal }),

@@ -37,7 +37,7 @@ async function write(bytesPerSecond: number, freeBytes?: number) {
     timers.pop()?.();
   }
   const largest = Math.max(...writes.map(({ bytes }) => bytes));
-  return { writes, largest, total: load?.bulkBytes ?? 0 };
+  return { writes, largest, total: load?.totals?.bulkBytes ?? 0 };
 }
 
 test('writes the bytes through a node that serves, and leaves only small values', async () => {

@@ -12,7 +12,7 @@ import { RESERVED_KEYS, sleep, withSession } from '../../clients/send.ts';
 import { PayloadCodec } from '../../payloads/payload-codec.ts';
 import type { PlanContext } from '../../plan/plan-context.ts';
 import type { Plan } from '../../plan/plan.ts';
-import type { RunExtension } from '../run-extension.ts';
+import type { RunControls, RunExtension } from '../run-extension.ts';
 import { readFreeBytes } from '../load/space-guard.ts';
 
 const FIRST_KEY = RESERVED_KEYS.largeValues;
@@ -45,7 +45,7 @@ export function createBulkLoad(
 }
 
 class BulkLoad implements RunExtension {
-  bulkBytes = 0;
+  readonly totals: { bulkBytes?: number } = {};
   readonly #seed: number;
   readonly #target: Target;
   #system: System | undefined;
@@ -67,8 +67,12 @@ class BulkLoad implements RunExtension {
     this.#leftBytes = Math.min(MAX_RUN_BYTES, FREE_SHARE * free);
   }
 
-  onFault({ id, bulk }: Fault, nodes: readonly NodeName[], phase: FaultPhase): void {
-    if (bulk === undefined) return;
+  start({ isFollower }: RunControls): void {
+    this.#isStopped ||= isFollower;
+  }
+
+  onFault({ id, bulk }: Fault, nodes: readonly NodeName[], phase: FaultPhase | 'skip'): void {
+    if (bulk === undefined || phase === 'skip') return;
     if (this.#demand?.id !== id) this.#demand = { ...bulk, id, avoided: [] };
     this.#demand.avoided = phase === 'start' ? nodes : [];
     if (phase === 'stop') this.#demand.bytes = 0;
@@ -118,13 +122,13 @@ class BulkLoad implements RunExtension {
   ): Promise<boolean> {
     const demand = this.#demand as Demand;
     const startNs = system.nowNs();
-    const value = new PayloadCodec(this.#seed, { bytes }).encode(this.bulkBytes);
+    const value = new PayloadCodec(this.#seed, { bytes }).encode(this.totals.bulkBytes ?? 0);
     const { type } = await send({ f: 'write', key, value });
     // An indeterminate write may have taken its space too.
     if (type !== 'fail') this.#leftBytes -= bytes;
     if (type !== 'ok' || bytes === 0) return type === 'ok';
     demand.bytes -= bytes;
-    this.bulkBytes += bytes;
+    this.totals.bulkBytes = (this.totals.bulkBytes ?? 0) + bytes;
     const tookNs = system.nowNs() - startNs;
     this.#valueBytes = Math.max(MIN_VALUE_BYTES, Math.round(bytes * (tookNs < FAST_NS ? 2 : 0.5)));
     await sleep(system, (1e9 * WRITERS * bytes) / MAX_BYTES_PER_SECOND - tookNs);

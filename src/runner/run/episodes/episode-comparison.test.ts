@@ -13,6 +13,7 @@ import { planOf } from '../fixtures/map-plan.case.ts';
 import { RunClock } from '../run-clock.ts';
 import { Runner } from '../runner.ts';
 import { SharedNemesis } from '../faults/shared-nemesis.ts';
+import { createEpisodeComparison } from './episode-comparison.ts';
 
 const SECOND = 1e9;
 const SLOTS = 5;
@@ -79,7 +80,16 @@ async function run(defect: Defect, plan: Plan = PLAN, independentKeys: boolean =
   const clock = new RunClock(system);
   const recorder = recordInMemory({ nowNs: () => clock.nowNs() });
   const workload = rmw as Workload;
-  const runner = new Runner({ plan, system, workload, clock, recorder, independentKeys });
+  const extensions = [createEpisodeComparison(plan, independentKeys) ?? []].flat();
+  const runner = new Runner({
+    plan,
+    system,
+    workload,
+    extensions,
+    clock,
+    recorder,
+    independentKeys,
+  });
   const { faults } = await runner.run();
   const { history } = recorder;
   return { ...checkDivergence(history.final ?? []), faults, history, system };
@@ -169,7 +179,16 @@ test('a difference in the second run of a round suspends the shared faults, whic
     const recorder = recordInMemory({ nowNs: () => clock.nowNs() });
     const createNemesis = nemesis.join.bind(nemesis, i);
     const workload = rmw as Workload;
-    const runner = new Runner({ plan, system, workload, clock, recorder, createNemesis });
+    const extensions = [createEpisodeComparison(plan) ?? []].flat();
+    const runner = new Runner({
+      plan,
+      system,
+      workload,
+      extensions,
+      clock,
+      recorder,
+      createNemesis,
+    });
     const { faults } = await runner.run();
     return { faults, ...checkDivergence(recorder.history.final ?? []) };
   });

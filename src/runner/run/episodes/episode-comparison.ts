@@ -14,17 +14,9 @@ import { differ, peekCopy, showsKey } from '../final/compare-peeks.ts';
 import { type ConfirmingRun, confirmDivergence } from './confirm-divergence.ts';
 import type { FaultRecord } from '../faults/fault-record.ts';
 import { finalWrite } from '../final/final-write.ts';
-import type { Load } from '../load/load.ts';
+import type { RunControls, RunExtension } from '../run-extension.ts';
 
-export interface ComparedRun extends ConfirmingRun {
-  readonly plan: Plan;
-  readonly load: Pick<Load, 'write' | 'writeOnce'>;
-  listActiveFaults(): readonly FaultRecord[];
-  /** Receives the lines of `events.jsonl`. */
-  sample(line: Readonly<Record<string, unknown>>): void;
-  /** Called once the samples of a divergence have been recorded. */
-  onDivergence(): void;
-}
+type ComparedRun = Omit<RunControls, 'system'> & ConfirmingRun;
 
 /** The state of one comparison, which all nodes share. */
 interface Scan {
@@ -39,7 +31,24 @@ interface Scan {
 const FIRST_MARKER = RESERVED_KEYS.markers;
 const POLL_NS = 100e6;
 
-export class EpisodeComparison {
+/** A marker says nothing about the other keys if those are replicated independently. */
+export function createEpisodeComparison(
+  plan: Plan,
+  independentKeys: boolean = false,
+): RunExtension | undefined {
+  if (plan.writeOnceMs === undefined || independentKeys) return undefined;
+  let comparison: EpisodeComparison | undefined;
+  return {
+    start(run) {
+      if (run.system.peek !== undefined) comparison = new EpisodeComparison(run);
+    },
+    onFault(fault, nodes, phase) {
+      if (phase === 'stop' || phase === 'skip') comparison?.onEnded(fault, nodes, phase);
+    },
+  };
+}
+
+class EpisodeComparison {
   readonly #run: ComparedRun;
   /** The id of the last fault of each episode. */
   readonly #lastFaults = new Map<number, number>();
@@ -49,12 +58,20 @@ export class EpisodeComparison {
   readonly #compared = new Map<NodeName, number>();
   /** The last fault of an episode that has ended since the current comparison began. */
   #due: { readonly episode: number; readonly nodes: readonly NodeName[] } | undefined;
+  /** The system time at which the latest fault was healed. */
+  #healedNs = 0;
   #nextMarker = FIRST_MARKER;
   #isComparing = false;
   #hasDiverged = false;
 
-  constructor(run: ComparedRun) {
-    this.#run = { ...run, system: skipStoppingNodes(run) };
+  constructor(run: RunControls) {
+    this.#run = {
+      ...run,
+      system: skipStoppingNodes(run),
+      isOver: () => !run.isWorking(),
+      measureFaultlessNs: () => (run.isFaulty() ? 0 : run.system.nowNs() - this.#healedNs),
+      suspendFaults: () => run.suspendFaults(true),
+    };
     for (const fault of run.plan.faults) {
       const number = findEpisode(fault);
       if (number !== undefined && !fault.accompanies) this.#lastFaults.set(number, fault.id);
@@ -62,7 +79,8 @@ export class EpisodeComparison {
   }
 
   /** Called when a fault has been healed on `nodes`, or has been left out. */
-  onHealed(healed: Fault, nodes: readonly NodeName[]): void {
+  onEnded(healed: Fault, nodes: readonly NodeName[], phase: 'stop' | 'skip'): void {
+    if (phase === 'stop') this.#healedNs = this.#run.system.nowNs();
     const number = findEpisode(healed);
     if (number === undefined || this.#hasDiverged) return;
     if (this.#lastFaults.get(number) === healed.id) this.#ending.add(number);
@@ -86,7 +104,7 @@ export class EpisodeComparison {
 
   async #compare(episode: number, disturbed: readonly NodeName[]): Promise<void> {
     const run = this.#run;
-    const { write, writeOnce } = run.load;
+    const { write, writeOnce } = run.writes;
     const keys = writeOnce?.acknowledged.toReversed() ?? [];
     if (write === undefined || keys.length === 0) return;
     const marker = await this.#writeMarker(write, disturbed);
@@ -99,7 +117,7 @@ export class EpisodeComparison {
     const key = scan.differingKey;
     if (key === undefined) return;
     this.#hasDiverged = await confirmDivergence(run, { episode, marker, write: write(key) });
-    if (this.#hasDiverged) run.onDivergence();
+    if (this.#hasDiverged) run.reportViolation();
   }
 
   /** Returns the marker's key, if a node has accepted it. The disturbed nodes may still be down, so they are tried last. */
@@ -158,7 +176,7 @@ function findEpisode({ episode, repetition }: Fault): number | undefined {
  * Returns the system with a `peek` that fails on the nodes that a fault stops or removes. The workload may never use such
  * a read, and one that arrives during a shutdown crashes etcd, for example.
  */
-function skipStoppingNodes(run: ComparedRun): ComparedRun['system'] {
+function skipStoppingNodes(run: RunControls): ComparedRun['system'] {
   const { system } = run;
   // A fault on the leader has no nodes until it has been injected.
   const stops = ({ fault, nodes }: FaultRecord, node: NodeName): boolean =>

@@ -21,6 +21,8 @@ import { needsReplicationWait } from '../../plan/history-header.ts';
 import type { Phase } from '../run-record.ts';
 import type { ClusterMonitor } from '../monitor/cluster-monitor.ts';
 import type { Load } from '../load/load.ts';
+import { killsNodes } from '../../../nemesis/constraints.ts';
+import type { RunNemesis } from '../faults/shared-nemesis.ts';
 
 /** The run that the final phases conclude. Its nodes may still crash, and it may end at any time. */
 export interface EndingRun {
@@ -32,8 +34,7 @@ export interface EndingRun {
   /** It is absent if other runs use the cluster, because its partitions would disturb their final phases. */
   readonly tour: FinalTour | undefined;
   readonly independentKeys?: boolean | undefined;
-  /** Returns the nodes that a fault has restarted with intact files. */
-  listRestarted(): readonly NodeName[];
+  readonly nemesis: Pick<RunNemesis, 'records' | 'damaged'>;
   isDone(): boolean;
   enter(phase: Phase): void;
   note(text: string): void;
@@ -116,7 +117,7 @@ export class FinalPhases {
     const run = this.#run;
     const { system, plan, monitor } = run;
     const { startupMs: limitMs } = plan.final;
-    const nodes = run.listRestarted().filter((node) => !monitor.lastReported.has(node));
+    const nodes = this.#listRestarted().filter((node) => !monitor.lastReported.has(node));
     if (limitMs === undefined || nodes.length === 0) return done();
     const isAbandoned = (node: NodeName): boolean =>
       run.isDone() || monitor.crashes.length > 0 || !this.#alive().includes(node);
@@ -128,6 +129,16 @@ export class FinalPhases {
         );
       done();
     });
+  }
+
+  /** A node with damaged files may rightly refuse to start. */
+  #listRestarted(): NodeName[] {
+    const { system, nemesis, monitor } = this.#run;
+    const restarted = nemesis.records
+      .filter(({ fault, startNs }) => startNs !== undefined && killsNodes(fault))
+      .flatMap(({ nodes }) => nodes)
+      .concat(monitor.knownCrashes.map(({ node }) => node));
+    return system.nodes.filter((node) => restarted.includes(node) && !nemesis.damaged(node));
   }
 
   #awaitServing(done: () => void): void {
