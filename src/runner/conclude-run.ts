@@ -36,6 +36,7 @@ import { listUntestedFaults } from './run/results/untested-faults.ts';
 
 import type { ChartInput, FuzzResult, StartedRun } from './fuzz-types.ts';
 import type { OpenRun } from './run/run-extension.ts';
+import { findEnumeration } from './plan/run-traits.ts';
 
 /** `opened` is absent if an extension has performed the run elsewhere. */
 export async function concludeRun(
@@ -161,7 +162,7 @@ function decideVerdict(
   { plan, options, setup: { context, extensions, unmet } }: StartedRun,
 ): Verdict {
   const runVerdict = decideRunVerdict(checked, runRecord, {
-    isSystematic: extensions.some((each) => each.isSystematic?.(plan)),
+    isSystematic: (findEnumeration(plan, context) ?? 'also') !== 'also',
     owedFaults: plan.owedFaults,
     allowMissingFaults: options.allowMissingFaults || options.several === true,
     standsAlone: options.several !== true && options.plan === undefined,

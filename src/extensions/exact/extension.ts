@@ -9,6 +9,9 @@ export async function createExactExtension(request: PlanRequest): Promise<Extens
   return {
     deploy: (target) => deployOn(runtime, target),
     timedAs: 'an exact run',
+    repeatsExactly: true,
+    // A guest enforces the time limit itself, on its own clock.
+    needsExtraMs: () => Infinity,
     amendPlan: (plan) => ({ ...plan, exact }),
     record: async (run) => (await import('./record-in-guest.ts')).recordInGuest(run),
     addResults: async (run, { needsReplay, attempts }) => ({

@@ -62,10 +62,12 @@ export function withSteps(base: TestExtension): Extension {
       const steps = new StepsRun({ plan, test, relay, comparison, clock: REAL_CLOCK });
       return [relay ?? [], steps, test].flat();
     },
-    // A load that no assertion examines only tests for crashes, so the comparison alone decides the strength of the run.
-    isSystematic: ({ steps, comparison }) =>
-      steps?.isAlone === true ||
-      (comparison !== undefined && (comparison.isAlone || !hasOwnChecks(base.test))),
+    enumeratesCases({ steps, comparison }) {
+      if (steps?.isAlone || comparison?.isAlone) return 'only';
+      if (comparison !== undefined) return hasOwnChecks(base.test) ? 'also' : 'mainly';
+      return steps && 'also';
+    },
+    needsExtraMs: ({ steps, comparison }) => (steps?.budgetMs ?? 0) + (comparison?.budgetMs ?? 0),
     amendVerdict: addTraces,
     async addResults(run, finished) {
       const { plan, directory } = run;

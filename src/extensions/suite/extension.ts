@@ -23,6 +23,8 @@ const DEFAULT_TIME_LIMIT_S = 40;
 const DEFAULT_FAILOVER_S = 2;
 /** A hunt draws shorter faults than the system needs to fail over, which must not make an ending fail. */
 const MIN_RECOVERY_MS = 3000;
+/** A suite may wait for its set-up, its first command, its drivers, the recovery and its ending. */
+const WAITS = 5;
 
 /** These options describe the clients of hermes, which a suite on its own does not have. */
 const CLIENT_OPTIONS = [
@@ -53,6 +55,7 @@ export function createSuiteExtension(request: PlanRequest): Extension | undefine
     // A process reports each assertion only once.
     needsOwnCluster: true,
     timedAs: 'a suite',
+    needsExtraMs: ({ suite }) => WAITS * (suite?.timeoutMs ?? 0),
     companion: new URL(`./suite-host${extname(import.meta.url)}`, import.meta.url).href,
     ...(request.suite && { defaultKinds: DEFAULT_KINDS, findsClients: true }),
     amendPlan: (plan, flags, context) => ({

@@ -38,8 +38,9 @@ export function planTest(test: Test): TestHooks {
   };
 }
 
-function amendPlan(test: Test, { outlastMs, ...plan }: Plan): Plan {
-  const { writeMs: _, ...final } = plan.final;
+/** A test file has its own check of recovery, which replaces the limit on outages, the wait for restarts and the final write. */
+function amendPlan(test: Test, { outlastMs, outageLimitMs: _, ...plan }: Plan): Plan {
+  const { startupMs: _startupMs, writeMs: _writeMs, ...final } = plan.final;
   const timeoutMs = requireDuration(test.timeout ?? DEFAULT_TIMEOUT, 'timeout');
   return {
     ...plan,

@@ -9,6 +9,7 @@ import type { Regions } from '../../cluster/regions/regions.ts';
 import type { Capabilities } from '../../cluster/system.ts';
 import type { PlanRequest } from './plan-request.ts';
 import type { Plan } from './plan.ts';
+import type { RunTraits } from './run-traits.ts';
 import type { InjectableBug, Subject } from './subject.ts';
 import type { HistoryHeader } from '../../history/event.ts';
 import type { OwedFault } from '../requirements/required-faults.ts';
@@ -67,7 +68,7 @@ export interface PlanContext {
 }
 
 /** The part of an extension that takes part in planning. */
-export interface PlanHooks {
+export interface PlanHooks extends RunTraits {
   withDefaults?(request: PlanRequest): PlanRequest;
   /** Limits the default faults to these kinds. */
   readonly defaultKinds?: readonly string[];

@@ -31,9 +31,12 @@ export function planOutageLimits(
 ): Pick<Plan, 'maxOutageMs' | 'outageLimitMs' | 'failoverMs'> {
   const maxOutageMs = planMaxOutageMs(request);
   const failoverMs = planTimeUnit(request, context);
-  const limitMs = Math.max(rejoinMs, timeoutMs, WAIT_FAILOVERS * failoverMs, maxOutageMs ?? 0);
-  // A test file has its own rules of recovery.
-  const outageLimitMs = request.test === undefined ? limitMs : undefined;
+  const outageLimitMs = Math.max(
+    rejoinMs,
+    timeoutMs,
+    WAIT_FAILOVERS * failoverMs,
+    maxOutageMs ?? 0,
+  );
   return given({ maxOutageMs, outageLimitMs, failoverMs });
 }
 

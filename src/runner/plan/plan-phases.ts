@@ -46,10 +46,8 @@ export function planFinalPhases(
   const recoveryMs = services === undefined ? 0 : 3 * (planFailover(request, context) ?? 0);
   const podRecoveryMs = services?.kubernetes === undefined ? 0 : POD_RECOVERY_MS;
   const canRead = operations.includes('read') || workload.adapter !== undefined;
-  // A test file has its own check of recovery, with its own limits.
-  const awaitsStartup = !isSimulated(context) && request.test === undefined;
   return {
-    ...(awaitsStartup && { startupMs: Math.round(STARTUP_MS * scale) }),
+    ...(!isSimulated(context) && { startupMs: Math.round(STARTUP_MS * scale) }),
     rejoinMs: Math.round(REJOIN_MS * scale),
     timeoutMs: Math.round((FINAL_TIMEOUT_MS + recoveryMs + podRecoveryMs) * scale),
     ...(!isSimulated(context) && { writeMs: Math.round(FINAL_WRITE_MS * scale) }),

@@ -43,8 +43,6 @@ export interface Extension extends PlanHooks {
   attach?(run: Attachment): Promise<RunExtension | RunExtension[] | undefined>;
   /** Performs the run elsewhere, in place of starting its system and recording it here. */
   record?(run: RunToRecord): Promise<Recording>;
-  /** Returns whether a run enumerates its cases, so that the number of its updates says nothing about its strength. */
-  isSystematic?(plan: Plan): boolean;
   /** Adds to the evidence of a run's verdict, or reorders it. */
   amendVerdict?(verdict: Verdict, history: History): Verdict;
   /** Returns further members of a finished run's results. */

@@ -87,7 +87,7 @@ async function runLoop(
     return { runs: [outcome], overloaded: false, warm: false, detectedFailoverMs };
   };
   const space = {
-    fixed: { exact: shrinks && true },
+    fixed: {},
     simulated: false,
     failoverMs: 1000,
     nodeCounts: [],
@@ -104,6 +104,7 @@ async function runLoop(
     jobs,
     initialJobs: 1,
     shrink: true,
+    repeatsExactly: shrinks !== undefined,
     known: new Set(),
     onRun: () => {},
   };

@@ -49,6 +49,7 @@ export interface LoopOptions extends Pick<RunTask, 'settings' | 'dir'> {
   readonly jobs: number;
   readonly initialJobs: number;
   readonly shrink: boolean;
+  readonly repeatsExactly: boolean;
   readonly known: ReadonlySet<string>;
   readonly pool: Pick<WorkerPool, 'perform' | 'closeIdle'>;
   readonly drawFailure: DrawFailure;
@@ -118,8 +119,7 @@ export class HuntLoop {
     this.#options = options;
     this.jobs = new JobLimit(options.initialJobs, options.jobs);
     this.#firstRounds = listFirstRounds(random(options.stream).next(), options.space);
-    const { simulated, fixed } = options.space;
-    if (options.shrink && !simulated && fixed.exact !== true)
+    if (options.shrink && !options.repeatsExactly)
       this.diagnosis = new Diagnosis({
         ...options,
         seeds: random(options.stream).split('trials'),
@@ -361,7 +361,7 @@ export class HuntLoop {
     this.#hasFinalWaste ||=
       (space.test !== undefined && this.#errors.count >= MAX_TEST_ERRORS) ||
       outcome.runs.some(({ run }) => run.class === 'wasted' && run.isFinal);
-    if (!space.simulated && !space.fixed.exact)
+    if (!this.#options.repeatsExactly)
       this.jobs.record({ startMs, endMs, overloaded: outcome.overloaded });
     for (const [i, { run, recorded, cuts = [] }] of outcome.runs.entries()) {
       const request = requests[i] as PlanRequest;

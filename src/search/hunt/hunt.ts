@@ -17,17 +17,17 @@ import { listSkippedFaults, surveySystem } from './search-space.ts';
 import { makePlan } from '../../runner/plan/make-plan.ts';
 import type { PlanContext } from '../../runner/plan/plan-context.ts';
 import { type PlanRequest, separateExclusions } from '../../runner/plan/plan-request.ts';
+import { repeatsExactly } from '../../runner/plan/run-traits.ts';
 import type { Shard } from '../../runner/setup/shard.ts';
 import { prepareTest } from '../../extensions/extensions.ts';
 import { BestEffort } from '../../runner/run/best-effort.ts';
 import { freshSeed } from '../../runner/fuzz-batch.ts';
-import { canRunInParallel, isSimulated, ownsNodes } from '../../base/deployment-facts.ts';
+import { canRunInParallel, ownsNodes } from '../../base/deployment-facts.ts';
 import { checkStoreWritable, createHuntDirectory } from '../../history/store.ts';
 import { writeAtomically } from '../../history/write-atomically.ts';
 import { HuntLoop, type LoopOptions } from './hunt-loop.ts';
 import { WorkerPool } from './worker-pool.ts';
 import { MIN_TEST_RUNS } from './draw-test.ts';
-import type { TestSetup } from '../../runner/setup/test-setup.ts';
 
 export interface HuntOptions extends Pick<
   LoopOptions,
@@ -91,13 +91,12 @@ export async function hunt(options: HuntOptions, host: HuntHost): Promise<HuntRe
     origin === 'named' && !isDrawn ? kind : [],
   );
   const declared = listDeclarations(space);
-  const jobs = chooseJobs(options.jobs, setup);
-  const initialJobs =
-    space.simulated || request.exact
-      ? jobs
-      : options.jobs === undefined
-        ? 1
-        : availableParallelism();
+  const jobs = chooseJobs(options.jobs, setup.context);
+  const initialJobs = repeatsExactly(setup.context)
+    ? jobs
+    : options.jobs === undefined
+      ? 1
+      : availableParallelism();
   const needsFaults =
     !space.simulated &&
     request.nemesis === undefined &&
@@ -124,6 +123,7 @@ export async function hunt(options: HuntOptions, host: HuntHost): Promise<HuntRe
     stream,
     jobs,
     initialJobs,
+    repeatsExactly: repeatsExactly(setup.context),
     dir,
     pool,
     stop,
@@ -207,12 +207,12 @@ function describeSystem({ bugs }: PlanRequest, { system, build }: PlanContext): 
   return [system, build?.version, bugs && `with ${bugs.join(', ')}`].filter(Boolean).join(' ');
 }
 
-/** A simulation or a guest keeps one core busy, whereas a real cluster mostly waits for timeouts. */
-function chooseJobs(requested: number | undefined, { request, context }: TestSetup): number {
+/** A run that repeats exactly keeps one core busy, whereas a real cluster mostly waits for timeouts. */
+function chooseJobs(requested: number | undefined, context: PlanContext): number {
   if (canRunInParallel(context))
     return (
       requested ??
-      (isSimulated(context) || request.exact
+      (repeatsExactly(context)
         ? availableParallelism()
         : Math.min(MAX_DEFAULT_JOBS, 3 * availableParallelism()))
     );

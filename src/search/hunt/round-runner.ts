@@ -6,6 +6,7 @@ import type { RunDirectory } from '../../history/store.ts';
 import { KeyedMutex } from '../../cluster/keyed-mutex.ts';
 import { makePlan } from '../../runner/plan/make-plan.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
+import { repeatsExactly } from '../../runner/plan/run-traits.ts';
 import type { TestSetup } from '../../runner/setup/test-setup.ts';
 import { fuzzRun } from '../../runner/fuzz-run.ts';
 import type { FuzzResult, FuzzRunOptions } from '../../runner/fuzz-types.ts';
@@ -48,7 +49,7 @@ export class RoundRunner {
    */
   async run(runs: readonly RoundRun[], options: RoundOptions): Promise<(FuzzResult | Error)[]> {
     const { setup, directory } = runs[0] as RoundRun;
-    if (!setup.isolatesRuns || setup.request.exact || options.fresh === true) {
+    if (!setup.isolatesRuns || repeatsExactly(setup.context) || options.fresh === true) {
       if (!canRunInParallel(setup.context)) await this.stopCluster();
       this.wasShared = false;
       return [await runAlone(setup, { ...options, directory })];
@@ -115,8 +116,8 @@ function runAlone(setup: TestSetup, options: RoundOptions): Promise<FuzzResult> 
   const { seed, limitMs } = options;
   const limit = new AbortController();
   const onRunning = (): void => {
-    // A guest's clock is not the host's, and interrupting it would not be repeatable.
-    if (setup.request.adaptive === true && !setup.request.exact && limitMs !== undefined)
+    // An interruption in real time would not be repeatable.
+    if (setup.request.adaptive === true && !repeatsExactly(setup.context) && limitMs !== undefined)
       setLongTimeout(() => limit.abort(), limitMs).unref();
   };
   const limited = { ...options, interrupt: limit.signal, completesChecks: true };

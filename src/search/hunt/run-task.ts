@@ -21,6 +21,7 @@ import { declaresDurability } from '../../runner/plan/plan-context.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import { makePlan } from '../../runner/plan/make-plan.ts';
 import { narrowPlan } from '../../runner/plan/caveat.ts';
+import { findEnumeration, repeatsExactly, sumExtraMs } from '../../runner/plan/run-traits.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { TestSetup } from '../../runner/setup/test-setup.ts';
 import { prepareTest } from '../../extensions/extensions.ts';
@@ -41,8 +42,6 @@ import {
 /** How long a simulated run may take, and how much longer than its workload a real run may take. */
 const SIMULATION_LIMIT_MS = 10_000;
 const OVERTIME_LIMIT_MS = 300_000;
-/** A suite may wait for its set-up, its first command, its drivers, the recovery and its ending. */
-const SUITE_WAITS = 5;
 /** A key with many indeterminate operations can take minutes to check, in which time thousands of other runs finish. */
 export const SIMULATION_CHECK: Limits = { steps: 20_000 };
 const CHECK_LIMIT_S = 60;
@@ -73,12 +72,10 @@ export async function performRound(
   try {
     const setup = await prepare(task.requests[0]);
     const plan = makePlan(setup.request, task.seed, setup.context);
-    // A guest enforces its own time limit.
-    if (plan.exact !== undefined) return await record(task, setup, worker, stop);
-    const suiteMs = SUITE_WAITS * (plan.suite?.timeoutMs ?? 0);
-    const stepsMs = (plan.steps?.budgetMs ?? 0) + (plan.comparison?.budgetMs ?? 0);
     timeout = abortAfter(
-      plan.sim ? SIMULATION_LIMIT_MS : plan.timeLimitMs + OVERTIME_LIMIT_MS + suiteMs + stepsMs,
+      plan.sim
+        ? SIMULATION_LIMIT_MS
+        : plan.timeLimitMs + OVERTIME_LIMIT_MS + sumExtraMs(plan, setup.context),
     );
     if (plan.sim === undefined)
       return await record(task, setup, worker, AbortSignal.any([stop, timeout]));
@@ -181,15 +178,16 @@ async function record(
   }
 }
 
-/** Simulated and exact runs repeat exactly, so they are shrunk instead of being diagnosed. A schedule is its own recipe. */
+/** Runs that repeat exactly are shrunk instead of being diagnosed. An enumerated schedule is its own recipe. */
 function cutNewFailures(
   { plan, history, results }: FuzzResult,
   run: ClassifiedRun,
   { context }: TestSetup,
   { knobs, settings: { logPatterns } }: RunTask,
 ): CutRun[] {
-  if (run.class !== 'failed' || plan.sim !== undefined || plan.exact !== undefined) return [];
-  if (plan.steps?.isAlone === true || results.comparison?.differences.length) return [];
+  if (run.class !== 'failed' || repeatsExactly(context)) return [];
+  if (findEnumeration(plan, context) === 'only' || results.comparison?.differences.length)
+    return [];
   const isNew = (signature: string): boolean =>
     run.failures.some((failure) => failure.status === 'new' && failure.signature === signature);
   const isDurable = declaresDurability(plan.mode?.name, context);

@@ -42,6 +42,7 @@ import { findSuiteMode } from '../../extensions/suite/extension.ts';
 import { given } from '../../base/given.ts';
 import { isSqlFile } from '../../extensions/sql/extension.ts';
 import { holdsUserData, isSimulated, ownsNodes } from '../../base/deployment-facts.ts';
+import { findEnumeration } from '../../runner/plan/run-traits.ts';
 
 export interface Survey {
   readonly space: SearchSpace;
@@ -168,7 +169,7 @@ function surveyTest(
     ...(findSuiteMode(request) === 'commands' && { suiteFaults: faults }),
     test: {
       hasFaults: faults.length > 0,
-      hasSteps: plan.steps !== undefined || plan.comparison !== undefined,
+      hasSteps: findEnumeration(plan, context) !== undefined,
       ...given({ budgetMs }),
     },
   };

@@ -5,6 +5,9 @@ import { given } from '../../base/given.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import { getSymptom } from '../trials/symptom.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
+import type { PlanContext } from '../../runner/plan/plan-context.ts';
+import { findEnumeration, repeatsExactly } from '../../runner/plan/run-traits.ts';
+import { UserError } from '../../base/user-error.ts';
 import { restoreSetup } from '../../extensions/extensions.ts';
 import { diagnoseRun } from './diagnose-run.ts';
 import { canRunInParallel } from '../../base/deployment-facts.ts';
@@ -33,11 +36,17 @@ export async function searchReal(search: Search, anomalyType: string): Promise<F
   const stopAfter = (ms: number): AbortSignal =>
     AbortSignal.any([interrupt, abort, abortAfter(ms)]);
   const setup = request.setup ?? (await restoreSetup(recorded.plan, request.system, request.yes));
-  const jobs = chooseJobs(search);
+  const { dir, plan } = search.run;
+  if (findEnumeration(plan, setup.context) === 'only')
+    throw new UserError(
+      `${dir} failed in the schedules or traps of its steps, which cannot be made smaller.`,
+      `To run them again on the current code: hermes replay ${dir}`,
+    );
+  const jobs = chooseJobs(search, setup.context);
   const mayGrow = request.jobs === undefined && canRunInParallel(recorded.plan);
   const width = mayGrow ? JOBS_GROWTH * jobs : jobs;
   const stop = stopAfter(getRemainingMs());
-  const { diagnosis, example } = canDiagnose(recorded.plan)
+  const { diagnosis, example } = canDiagnose(recorded.plan, setup.context)
     ? await diagnoseRun(search, setup, { initialJobs: jobs, width, stop, getRemainingMs })
     : {};
   const anomaly =
@@ -69,15 +78,18 @@ export async function searchReal(search: Search, anomalyType: string): Promise<F
 }
 
 /** An exact run repeats anyway, fixed operations would not vary with the seed, and an upgrade cannot be repeated. */
-function canDiagnose({ exact, operations, upgrade }: Plan): boolean {
-  return exact === undefined && operations === undefined && upgrade === undefined;
+function canDiagnose({ operations, upgrade }: Plan, context: PlanContext): boolean {
+  return !repeatsExactly(context) && operations === undefined && upgrade === undefined;
 }
 
-/** A guest keeps one core busy, whereas a real cluster mostly waits for timeouts. */
-function chooseJobs({ request: { jobs, note }, recorded: { plan } }: Search): number {
+/** A run that repeats exactly keeps one core busy, whereas a real cluster mostly waits for timeouts. */
+function chooseJobs(
+  { request: { jobs, note }, recorded: { plan } }: Search,
+  context: PlanContext,
+): number {
   const cores = availableParallelism();
   if (canRunInParallel(plan))
-    return jobs ?? (plan.exact ? cores : Math.min(MAX_DEFAULT_JOBS, 2 * cores));
+    return jobs ?? (repeatsExactly(context) ? cores : Math.min(MAX_DEFAULT_JOBS, 2 * cores));
   if ((jobs ?? 1) > 1)
     note('  --jobs is ignored, because all candidates use the same nodes or hosts');
   return 1;

@@ -18,6 +18,7 @@ import type { Presentation, Reproducer } from './shrink-result.ts';
 import type { TrialResult } from '../trials/classify-trial.ts';
 import { type BatchOptions, runBatch, runUntilFailure, Sample } from '../trials/run-batch.ts';
 import { runTrial } from '../trials/run-trial.ts';
+import { repeatsExactly } from '../../runner/plan/run-traits.ts';
 
 export interface RealReproducerOptions {
   readonly setup: TestSetup;
@@ -49,6 +50,7 @@ export class RealReproducer implements Reproducer {
   /** The number of runs that finished. Aborted runs do not count. */
   tries = 0;
   readonly #options: RealReproducerOptions;
+  readonly #isExact: boolean;
   /** The plans that did not fail in any of their runs. */
   readonly #rejected = new Set<string>();
   /** The last failed run. */
@@ -56,6 +58,7 @@ export class RealReproducer implements Reproducer {
 
   constructor(options: RealReproducerOptions) {
     this.#options = options;
+    this.#isExact = repeatsExactly(options.setup.context);
   }
 
   /**
@@ -100,11 +103,7 @@ export class RealReproducer implements Reproducer {
     );
     // An exact run repeats, so once a seed has failed, each candidate needs only one try.
     const maxTries =
-      this.#failed === undefined
-        ? usualTries * FIRST_PLAN_FACTOR
-        : setup.request.exact
-          ? 1
-          : usualTries;
+      this.#failed === undefined ? usualTries * FIRST_PLAN_FACTOR : this.#isExact ? 1 : usualTries;
     const failed = await this.#findFailure([...plans.values()], tries ?? maxTries);
     if (failed === undefined) {
       if (tries === undefined) for (const text of plans.keys()) this.#rejected.add(text);
@@ -128,7 +127,7 @@ export class RealReproducer implements Reproducer {
     await rm(join(into.dir, RECIPE_FILE), { force: true });
     await attempts.try('keeping the snapshot', () => keepSnapshot(into.dir));
     const sample = new Sample<Plan>(plan);
-    const runs = plan.exact ? MEASURED_EXACT_RUNS : MEASURED_RUNS;
+    const runs = this.#isExact ? MEASURED_EXACT_RUNS : MEASURED_RUNS;
     const batch = Array.from({ length: runs - tries }, () => sample);
     await attempts.try('measuring the failure rate', () =>
       runBatch(batch, this.#toBatch(stopMeasuring)),
@@ -149,7 +148,7 @@ export class RealReproducer implements Reproducer {
     const rounds = Array.from({ length: maxTries }, (_, i) =>
       samples.map((sample) => {
         const plan = sample.candidate;
-        return plan.exact ? new Sample({ ...plan, seed: plan.seed + i }) : sample;
+        return this.#isExact ? new Sample({ ...plan, seed: plan.seed + i }) : sample;
       }),
     );
     const [sample] = await runUntilFailure(rounds.flat(), this.#toBatch(this.#options.stopSearch));
@@ -167,6 +166,6 @@ export class RealReproducer implements Reproducer {
       this.tries++;
       return result;
     };
-    return { run, width: jobs, stop, retries: !setup.request.exact };
+    return { run, width: jobs, stop, retries: !this.#isExact };
   }
 }

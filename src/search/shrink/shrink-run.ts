@@ -35,11 +35,6 @@ export async function shrinkRun(request: ShrinkRequest): Promise<ShrinkResult> {
       `${directory.dir} has no invalid verdict, so there is nothing to shrink.`,
       'Check it with hermes check, or record an invalid run with hermes fuzz --bug read-while-invalid.',
     );
-  if (stored.steps?.isAlone === true || stored.comparison?.isAlone === true)
-    throw new UserError(
-      `${directory.dir} failed in the schedules or traps of its steps, which cannot be made smaller.`,
-      `To run them again on the current code: hermes replay ${directory.dir}`,
-    );
   const history = withoutSchedules((await readHistory(directory.history)).history);
   const { events, nemesis } = history;
   const plan = withRecordedFaults(stored, nemesis);
