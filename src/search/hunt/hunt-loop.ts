@@ -21,15 +21,8 @@ import {
 import { listFirstRounds } from './first-rounds.ts';
 import { isHeavy } from './heavy-load.ts';
 import type { ActiveTask, Example, FailureGroup } from './hunt-result.ts';
-import {
-  addTallies,
-  betterShrunk,
-  EMPTY_TALLY,
-  getGroupKey,
-  MAX_EXAMPLES,
-  type Tally,
-  tallyRun,
-} from './hunt-tally.ts';
+import { betterShrunk, getGroupKey, type Tally } from './hunt-tally.ts';
+import { MAX_GROUPS, RoundResults } from './round-results.ts';
 import { JobLimit, WINDOW_MS } from '../trials/job-limit.ts';
 import { formatRepeatCommand, type PlanRequest } from '../../runner/plan/plan-request.ts';
 import { Diagnosis } from '../diagnosis/diagnosis.ts';
@@ -62,16 +55,6 @@ export interface LoopOptions extends Pick<RunTask, 'settings' | 'dir'> {
 /** The time that is reserved for shrinking each group, and the largest share of the budget that shrinking gets. */
 const SHRINK_MS = { simulated: 5_000, exact: 300_000 };
 const MAX_SHRINK_SHARE = 0.3;
-/** The hunt gives up if it starts with this many rounds that test nothing, because its flags or its client are probably wrong. */
-const MAX_WASTED_AT_START = 6;
-/** The hunt also gives up after this many successive rounds that end with an error, as they do if Docker hangs. */
-const MAX_SUCCESSIVE_ERRORS = 10;
-/** It gives up sooner if a repeated `setup` has never succeeded, because nearly every round would then fail. */
-const MAX_SETUP_ERRORS = 2;
-/** A hunt of a test gives up sooner if it starts with such rounds, because each one starts the whole application. */
-const MAX_TEST_ERRORS = 2;
-/** The hunt ends at this many groups, which bounds its use of the disk. */
-const MAX_GROUPS = 100;
 /** The faults of a round end after this long or two failovers, so that even a slow system reports results regularly. */
 const ROUND_MS = 45_000;
 /** The time that a round needs besides its faults, to set up, recover and check. */
@@ -82,11 +65,11 @@ const RECIPE_TRIES = 3;
 const IDLE_POLL_MS = 100;
 
 export class HuntLoop {
-  tally: Tally = EMPTY_TALLY;
   readonly jobs: JobLimit;
   readonly notes = new Set<string>();
   readonly diagnosis: Diagnosis | undefined;
   #options: LoopOptions;
+  readonly #results: RoundResults;
   readonly #startedAt = performance.now();
   readonly #active = new Set<Omit<ActiveTask, 'elapsedMs'> & { readonly startMs: number }>();
   /** The directories of the runs that shrinking has been started on. */
@@ -107,16 +90,10 @@ export class HuntLoop {
   /** How much longer the first rounds without faults have taken than those with faults were planned to take. */
   #faultlessLeadMs = 0;
   #drawnRounds = 0;
-  #finishedRounds = 0;
-  #hasFinalWaste = false;
-  #hasShared = false;
-  #errors = { count: 0, inSetup: 0, endMs: 0 };
-  #shortestRunMs = 0;
-  #reactionMs = 0;
-  readonly #powerLosses: boolean[] = [];
 
   constructor(options: LoopOptions) {
     this.#options = options;
+    this.#results = new RoundResults(options.space.test !== undefined);
     this.jobs = new JobLimit(options.initialJobs, options.jobs);
     this.#firstRounds = listFirstRounds(random(options.stream).next(), options.space);
     if (options.shrink && !options.repeatsExactly)
@@ -128,6 +105,10 @@ export class HuntLoop {
         stop: this.#ended.signal,
         getRemainingMs: () => options.budgetMs - this.elapsedMs,
       });
+  }
+
+  get tally(): Tally {
+    return this.#results.tally;
   }
 
   get elapsedMs(): number {
@@ -183,7 +164,9 @@ export class HuntLoop {
   #startNext(stop: AbortSignal): Promise<void> | undefined {
     const { budgetMs, space } = this.#options;
     const leftMs = budgetMs - this.elapsedMs;
-    const mustEnd = this.#mustEnd();
+    const { mustEnd, shortestRunMs } = this.#results;
+    if (this.tally.groups.length >= MAX_GROUPS)
+      this.notes.add(`the hunt ended early, at ${MAX_GROUPS} signatures`);
     const isLate = leftMs <= budgetMs * MAX_SHRINK_SHARE || mustEnd;
     // The trials wait for the first rounds, because a shallow bug would otherwise hide the others. They then get as much
     // time as the search, and all of it near the end.
@@ -199,10 +182,10 @@ export class HuntLoop {
     const rounds = Math.ceil(waiting.length / this.jobs.limit);
     const reservedMs = Math.min(budgetMs * MAX_SHRINK_SHARE, rounds * perGroupMs);
     const [first] = waiting;
-    if (first !== undefined && leftMs > this.#shortestRunMs && (leftMs <= reservedMs || mustEnd))
+    if (first !== undefined && leftMs > shortestRunMs && (leftMs <= reservedMs || mustEnd))
       return this.#shrink(...first, leftMs / rounds, stop);
     // A waiting round without faults may be shorter than any run so far.
-    const minMs = this.#firstRounds.every(hasFaults) ? this.#shortestRunMs : 0;
+    const minMs = this.#firstRounds.every(hasFaults) ? shortestRunMs : 0;
     if (leftMs <= minMs || mustEnd) return undefined;
     const roundMs = Math.max(ROUND_MS, 2 * space.failoverMs);
     const limitMs = Math.min(
@@ -215,29 +198,6 @@ export class HuntLoop {
   #sumMs(kind: ActiveTask['kind']): number {
     const active = this.active.filter((task) => task.kind === kind);
     return active.reduce((sum, { elapsedMs }) => sum + elapsedMs, this.#spentMs[kind]);
-  }
-
-  #mustEnd(): boolean {
-    const { runs, groups, coverage } = this.tally;
-    if (groups.length >= MAX_GROUPS)
-      this.notes.add(`the hunt ended early, at ${MAX_GROUPS} signatures`);
-    const isBroken = this.#hasFinalWaste || this.#finishedRounds >= MAX_WASTED_AT_START;
-    const isHopeless = isBroken && runs.passed + runs.failed + coverage.operations === 0;
-    return groups.length >= MAX_GROUPS || isHopeless || coverage.gaveUp !== undefined;
-  }
-
-  /** Concurrent rounds count once, because a brief overload may fail all of them. */
-  #countErrors({ error, canShare }: RoundOutcome, startMs: number, endMs: number): void {
-    this.#hasShared ||= canShare === true;
-    if (error === undefined) {
-      this.#errors.count = this.#errors.inSetup = 0;
-      return;
-    }
-    const inSetup = canShare === false && !this.#hasShared ? this.#errors.inSetup + 1 : 0;
-    if (startMs >= this.#errors.endMs)
-      this.#errors = { count: this.#errors.count + 1, inSetup, endMs };
-    if (this.#errors.count >= MAX_SUCCESSIVE_ERRORS || this.#errors.inSetup >= MAX_SETUP_ERRORS)
-      this.tally = { ...this.tally, coverage: { ...this.tally.coverage, gaveUp: error } };
   }
 
   /**
@@ -265,14 +225,13 @@ export class HuntLoop {
     this.#warm = undefined;
     const first = this.#takeFirstRound(limitMs);
     const drawn = first ?? fitTimeLimit(drawRound(seed, space, previous), space, limitMs);
-    // Whether an image that is built declares a volume is known only once it runs.
-    const hasNoDisks = this.#powerLosses.length >= 2 && !this.#powerLosses.includes(true);
+    const { hasNoDisks, reactionMs } = this.#results;
     if (hasNoDisks)
       this.notes.add(
         'no power loss took effect, so the system may keep no files on a volume or in DATA_DIR',
       );
     const usable = hasNoDisks ? withoutDiskFaults(drawn, space) : drawn;
-    const requests = fitFailover(seed, usable, space, this.#reactionMs);
+    const requests = fitFailover(seed, usable, space, reactionMs);
     // The data of a heavy round is removed together with its cluster.
     const fresh = drawn.length === 1 && isHeavy(drawn[0]);
     const startMs = this.elapsedMs;
@@ -309,7 +268,7 @@ export class HuntLoop {
     const run = (await this.#perform({ seed, requests, limitMs, fresh: true }, stop))?.runs[0]?.run;
     if (run === undefined || run.class === 'wasted') return;
     for (const failure of run.failures)
-      this.#updateGroup(getGroupKey(failure), ({ examples }) => ({
+      this.#results.updateGroup(getGroupKey(failure), ({ examples }) => ({
         examples: examples.map((each) => (each.dir === dir ? { ...each, repeated: true } : each)),
       }));
   }
@@ -322,16 +281,13 @@ export class HuntLoop {
     const { space, settings, dir, pool, known, onRun } = this.#options;
     const { seed, requests } = round;
     const knobs = listKnobs(requests[0], space.knobs);
-    const saturated = this.tally.groups
-      .filter(({ examples }) => examples.length >= MAX_EXAMPLES)
-      .map(getGroupKey);
     const task: RunTask = {
       kind: 'run',
       ...round,
       knobs,
       settings,
       dir,
-      saturated,
+      saturated: this.#results.listSaturated(),
       known: [...known],
       served: Object.keys(this.tally.coverage.features.operation ?? {}),
       earlierSteps: this.tally.coverage.diskSteps,
@@ -346,47 +302,26 @@ export class HuntLoop {
       pool.perform(task, stop).catch(createWastedRound),
     );
     if (outcome === null) return null;
-    this.#finishedRounds++;
-    this.#powerLosses.push(...(outcome.powerLosses ?? []));
-    this.#reactionMs = Math.max(this.#reactionMs, outcome.reactionMs ?? 0);
     // The faults last as long as the detected failover, so later rounds need the time for that.
     const { detectedFailoverMs: failoverMs } = outcome;
     if (failoverMs !== undefined && space.fixed.failoverS === undefined)
       this.#options = { ...this.#options, space: { ...space, failoverMs } };
     const endMs = this.elapsedMs;
-    const clusterMs = (this.tally.coverage.clusterMs ?? 0) + endMs - startMs;
-    this.tally = { ...this.tally, coverage: { ...this.tally.coverage, clusterMs } };
-    this.#countErrors(outcome, startMs, endMs);
-    // The settings that a hunt draws affect neither the start of a test's system nor its preflight.
-    this.#hasFinalWaste ||=
-      (space.test !== undefined && this.#errors.count >= MAX_TEST_ERRORS) ||
-      outcome.runs.some(({ run }) => run.class === 'wasted' && run.isFinal);
+    this.#results.addRound(outcome, startMs, endMs);
     if (!this.#options.repeatsExactly)
       this.jobs.record({ startMs, endMs, overloaded: outcome.overloaded });
-    for (const [i, { run, recorded, cuts = [] }] of outcome.runs.entries()) {
+    for (const [i, each] of outcome.runs.entries()) {
+      const { run, recorded, cuts = [] } = each;
       const request = requests[i] as PlanRequest;
-      if (run.class === 'passed')
-        this.#shortestRunMs = Math.min(this.#shortestRunMs || Infinity, endMs - startMs);
-      this.tally = addTallies(this.tally, tallyRun(run, endMs, recorded));
+      const kept = this.#results.addRun(each, endMs);
       onRun(run, formatRepeatCommand(request, seed, { ...settings, allowMissingFaults: true }));
-      // Concurrent rounds may have filled the group in the meantime.
-      const kept = this.tally.groups
-        .flatMap(({ examples }) => examples)
-        .find((each) => each.dir === recorded?.dir);
       for (const cut of cuts)
-        if (!cut.signatures.every((signature) => this.#hasSchedule(signature)))
+        if (!cut.signatures.every((signature) => this.#results.hasSchedule(signature)))
           this.#diagnose(cut, request, kept?.dir);
       if (kept !== undefined) this.#requests.set(kept.dir, request);
       else if (recorded !== undefined) await rm(recorded.dir, { recursive: true, force: true });
     }
     return outcome;
-  }
-
-  /** A schedule that shows a failure explains it better than a recipe could. */
-  #hasSchedule(signature: string): boolean {
-    return this.tally.groups.some(
-      (group) => group.signature === signature && group.examples.some(({ steps }) => steps),
-    );
   }
 
   /** The trials wait in a queue until `#startNext` has a job for them. */
@@ -422,16 +357,9 @@ export class HuntLoop {
       { kind: 'shrink', text: signature },
       work.catch((error: Error) => ({ error: redact(error.message) })),
     );
-    this.#updateGroup(getGroupKey(group), ({ shrunk }) =>
+    this.#results.updateGroup(getGroupKey(group), ({ shrunk }) =>
       given({ shrunk: betterShrunk(shrunk, outcome ?? undefined) }),
     );
-  }
-
-  #updateGroup(key: string, change: (group: FailureGroup) => Partial<FailureGroup>): void {
-    const groups = this.tally.groups.map((each) =>
-      getGroupKey(each) === key ? { ...each, ...change(each) } : each,
-    );
-    this.tally = { ...this.tally, groups };
   }
 
   async #track<T>(task: Omit<ActiveTask, 'elapsedMs'>, work: Promise<T>): Promise<T> {
