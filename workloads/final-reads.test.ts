@@ -73,6 +73,7 @@ async function run(name: string, bug?: Bug, promises?: string[], valueBytes = 0)
     nodes: system.nodes,
     ops: OPS,
     timeLimitMs: 60_000,
+    timing: { scale: 1 },
     faults: [],
     mode: promises && { name: 'mode', promises },
     workload: { keys: 2, opsPerKey: 0, distribution: 'uniform', mix: workload.mix, valueBytes },
