@@ -90,7 +90,7 @@ export class RealReproducer implements Reproducer {
 
   /** Returns the first failure of any candidate, or undefined if none fails or the search was stopped. */
   async race(candidates: readonly ExplicitPlan[], tries?: number): Promise<Failure | undefined> {
-    const { sought, setup, tries: usualTries } = this.#options;
+    const { sought, tries: usualTries } = this.#options;
     const plans = new Map(
       candidates
         // Clients cannot observe an anomaly without any operations.
