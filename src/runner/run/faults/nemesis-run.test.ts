@@ -317,3 +317,17 @@ test.each([0, 1, 2])(
     expect(run.records.map(({ fault }) => fault.id)).toEqual([1, ...[2, 3].slice(0, lags), 4]);
   },
 );
+
+test('a fault that occurs only while the node lags interrupts its maintenance operation', async () => {
+  const repeat = { atNs: 3e9, whileLagging: true, maintenance: 'compact' } as const;
+  const { run, system, untilIdle } = createFixture(0, ...script({}, repeat));
+  const calls: string[] = [];
+  Object.assign(system, {
+    awaitReady: async (nodes: string[]) => nodes,
+    maintain: async (node: string, name: string) => void calls.push(`${name} on ${node}`),
+  });
+  run.start();
+  while (untilIdle() === 0) await setImmediate();
+  expect(calls).toEqual(['compact on n1']);
+  expect(run.records[1]?.maintenance).toEqual({ name: 'compact', succeeded: 1 });
+});

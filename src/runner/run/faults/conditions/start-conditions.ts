@@ -43,11 +43,11 @@ export function createStartCondition(
   if (atStep !== undefined)
     return episode?.leaders === undefined ? step : whenBusy(entry, run, reactions, begin, step);
   const trigger = entry.fault.after === undefined ? undefined : whenTriggered(entry, run, begin);
-  const condition =
+  const inner =
     episode === undefined || accompanies
       ? selectTrigger(entry, run, begin)
       : whenBusy(entry, run, reactions, begin, trigger);
-  if (whileLagging) return whenLagging(entry, run, condition);
+  const condition = whileLagging ? whenLagging(entry, run, inner) : inner;
   if (maintenance === undefined) return condition;
   // A node keeps running with a failed disk, so its operation continues until that is healed.
   const endsMaintenance = (): boolean =>
