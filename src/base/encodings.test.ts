@@ -1,14 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import {
-  base64Bytes,
-  base64Text,
-  exactText,
-  latin1Bytes,
-  latin1Text,
-  utf8Bytes,
-  utf8Text,
-} from './encodings.ts';
+import { exactText, latin1Bytes, latin1Text, utf8Bytes, utf8Text } from './encodings.ts';
 
 const bytes = fc.oneof(
   fc.uint8Array({ maxLength: 80 }),
@@ -22,7 +14,6 @@ test('decodes bytes in the same way as Node', async () => {
       const node = Buffer.from(run);
       expect(utf8Text(run)).toBe(node.toString('utf8'));
       expect(latin1Text(run)).toBe(node.toString('latin1'));
-      expect(base64Text(run)).toBe(node.toString('base64'));
       expect(exactText(run)).toBe(
         Buffer.from(node.toString('utf8')).equals(node) ? node.toString('utf8') : undefined,
       );
@@ -45,8 +36,6 @@ test('encodes text in the same way as Node', async () => {
     fc.property(bytes, (run) => {
       const node = Buffer.from(run);
       expect([...latin1Bytes(node.toString('latin1'))]).toEqual([...run]);
-      expect([...base64Bytes(node.toString('base64'))]).toEqual([...run]);
-      expect([...base64Bytes(node.toString('base64url'))]).toEqual([...run]);
     }),
   );
 });

@@ -54,35 +54,6 @@ export function latin1Text(bytes: Uint8Array, start = 0, end = bytes.length): st
   return String.fromCharCode.apply(null, codes);
 }
 
-export function base64Text(bytes: Uint8Array): string {
-  return btoa(latin1Text(bytes));
-}
-
-/** Decodes base64 in the standard or the URL-safe alphabet, skipping all other characters. */
-export function base64Bytes(text: string): Uint8Array {
-  const bytes = allocate(Math.floor((text.length * 3) / 4));
-  let at = 0;
-  let bits = 0;
-  let bitCount = 0;
-  for (let i = 0; i < text.length; i++) {
-    const sextet = BASE64_VALUES[text.charCodeAt(i)];
-    if (sextet === undefined) continue;
-    bits = ((bits << 6) | sextet) & 0xfff;
-    bitCount += 6;
-    if (bitCount < 8) continue;
-    bitCount -= 8;
-    bytes[at++] = bits >> bitCount;
-  }
-  return bytes.subarray(0, at);
-}
-
-/** The 6-bit value of each base64 character. */
-const BASE64_VALUES: readonly (number | undefined)[] = Array.from({ length: 128 }, (_, code) => {
-  const char = String.fromCharCode(code).replace('-', '+').replace('_', '/');
-  const sextet = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/'.indexOf(char);
-  return sextet < 0 ? undefined : sextet;
-});
-
 function isAscii(bytes: Uint8Array): boolean {
   for (let i = 0; i < bytes.length; i++) if ((bytes[i] as number) > 0x7f) return false;
   return true;

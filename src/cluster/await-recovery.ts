@@ -16,7 +16,6 @@ export async function awaitRecovery(
   ms: number,
   stopping: AbortSignal,
 ): Promise<string | undefined> {
-  // Some versions of Node garbage-collect an `AbortSignal.timeout` that only `AbortSignal.any` refers to.
   const deadline = AbortSignal.any([abortAfter(ms), stopping]);
   const results = await Promise.allSettled([
     supervisor.call('awaitReadiness', { ms }),

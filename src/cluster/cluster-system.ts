@@ -340,13 +340,9 @@ export class ClusterSystem implements System {
     const stores = running.filter(
       (node) => awaitsServices && layout?.data?.includes(node.name) && !probed.includes(node),
     );
-    // Some versions of Node garbage-collect an `AbortSignal.timeout` that only `AbortSignal.any` refers to.
-    const timeout = new AbortController();
-    this.at(this.nowNs() + RESTART_TIMEOUT_MS * Math.max(1, timeScale) * 1e6, () =>
-      timeout.abort(),
-    );
+    const timeout = AbortSignal.timeout(Math.round(RESTART_TIMEOUT_MS * Math.max(1, timeScale)));
     try {
-      const deadline = AbortSignal.any([timeout.signal, this.#stopping.signal]);
+      const deadline = AbortSignal.any([timeout, this.#stopping.signal]);
       await Promise.all(probed.map((node) => untilResponds(target, node, deadline)));
       await Promise.all(stores.map(({ name }) => untilListens(client, name, deadline)));
       if (kind === 'upgrade') await untilSettled(target, this.infos, deadline);

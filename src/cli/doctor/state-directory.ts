@@ -2,10 +2,9 @@
 import {
   closeSync,
   fdatasyncSync,
-  mkdtempSync,
+  mkdtempDisposableSync,
   openSync,
   rmdirSync,
-  rmSync,
   writeSync,
 } from 'node:fs';
 import { createServer } from 'node:net';
@@ -30,22 +29,20 @@ export async function examineStateDirectory(): Promise<Finding[]> {
   const root = stateRoot();
   const fix = 'Set HERMES_STATE to a directory that you own on a local disk.';
   let created: readonly string[] = [];
-  let directory: string | undefined;
   try {
     created = makeStateRoot();
-    directory = mkdtempSync(join(root, '.doctor-'));
-    const socket = await tryBindSocket(join(directory, 's'));
+    using directory = mkdtempDisposableSync(join(root, '.doctor-'));
+    const socket = await tryBindSocket(join(directory.path, 's'));
     return [
       passed('machine', 'state-folder', `${root}, writable`, true),
       socket === undefined
         ? socketFinding()
         : failed('machine', 'sockets', `in ${root}: ${socket}`, fix, true),
-      diskFinding(syncTimes(join(directory, 'log'))),
+      diskFinding(syncTimes(join(directory.path, 'log'))),
     ];
   } catch (error) {
     return [failed('machine', 'state-folder', (error as Error).message, fix, true)];
   } finally {
-    if (directory !== undefined) rmSync(directory, { recursive: true, force: true });
     removeEmpty(created.toReversed());
   }
 }

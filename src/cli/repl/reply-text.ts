@@ -1,5 +1,5 @@
 /** Formats replies as redis-cli does. */
-import { base64Text, exactText, latin1Text } from '../../base/encodings.ts';
+import { exactText, latin1Text } from '../../base/encodings.ts';
 import type { Reply } from '../../cluster/wire/resp.ts';
 
 /** Formats a reply as one or more lines without a trailing line break. */
@@ -47,7 +47,7 @@ export function replyJson(reply: Reply): unknown {
     case 'double':
       return reply.value;
     case 'bulk':
-      return exactText(reply.value) ?? { b64: base64Text(reply.value) };
+      return exactText(reply.value) ?? { b64: reply.value.toBase64() };
     case 'array':
     case 'set':
     case 'push':

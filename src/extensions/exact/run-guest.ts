@@ -26,10 +26,10 @@ export interface GuestRun extends Omit<GuestOptions, 'dir' | 'message'> {
 /** Returns the hash of everything that the guest has sent, which includes the nodes' logs. */
 export async function runGuest(run: GuestRun): Promise<string> {
   using work = createWorkDirectory();
-  await symlink(resolve(run.snapshotDir, GUEST_FILES.memory), join(work.dir, GUEST_FILES.memory));
+  await symlink(resolve(run.snapshotDir, GUEST_FILES.memory), join(work.path, GUEST_FILES.memory));
   // QEMU writes to the file from which it loads the devices.
-  await copyFile(join(run.snapshotDir, GUEST_FILES.devices), join(work.dir, GUEST_FILES.devices));
-  await using guest = await Guest.start({ ...run, dir: work.dir });
+  await copyFile(join(run.snapshotDir, GUEST_FILES.devices), join(work.path, GUEST_FILES.devices));
+  await using guest = await Guest.start({ ...run, dir: work.path });
   const hash = createHash('sha256');
   let isStopped = false;
   for await (const [frame, bytes] of guest.frames(run.signal)) {

@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import {
   existsSync,
   globSync,
-  mkdtempSync,
+  mkdtempDisposableSync,
   readdirSync,
   rmSync,
   statSync,
@@ -62,13 +62,12 @@ export async function readSnapshot(dir: string): Promise<Snapshot | undefined> {
 }
 
 /** Creates the working directory of a guest. If this process is killed, the next one removes it. */
-export function createWorkDirectory(): { readonly dir: string } & Disposable {
+export function createWorkDirectory(): { readonly path: string } & Disposable {
   const cache = snapshotCache();
   for (const name of readdirSync(cache))
     if (name.startsWith(WORK_PREFIX) && !isAlive(Number.parseInt(name.slice(WORK_PREFIX.length))))
       rmSync(join(cache, name), { recursive: true, force: true });
-  const dir = mkdtempSync(join(cache, `${WORK_PREFIX}${process.pid}-`));
-  return { dir, [Symbol.dispose]: () => rmSync(dir, { recursive: true, force: true }) };
+  return mkdtempDisposableSync(join(cache, `${WORK_PREFIX}${process.pid}-`));
 }
 
 /** Removes the least recently used snapshots beyond the limit, but never the latest. */

@@ -59,12 +59,12 @@ export async function takeSnapshot(
   { onPhase, signal }: StartOptions,
 ): Promise<cache.Snapshot> {
   using work = cache.createWorkDirectory();
-  const path = (name: string): string => join(work.dir, name);
+  const path = (name: string): string => join(work.path, name);
   onPhase(`booting a guest with ${Math.ceil(image.bytes / 2 ** 20)} MB of programs, once`);
   await writeFile(path(GUEST_FILES.image), image.archive());
   await symlink(image.kernel.path, path(GUEST_FILES.kernel));
   await runTool(['qemu-img', 'create', '-f', 'qcow2', path(GUEST_FILES.devices), '1M']);
-  await using guest = await Guest.start({ ...boot, dir: work.dir, memoryMb: inputs.memoryMb });
+  await using guest = await Guest.start({ ...boot, dir: work.path, memoryMb: inputs.memoryMb });
   let serialized: Promise<void> | undefined;
   for await (const [frame] of guest.frames(signal)) {
     // By the first frame, the scheduler has spread concurrent guests over the cores. If this fails, the snapshot works

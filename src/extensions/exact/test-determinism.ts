@@ -24,6 +24,6 @@ export async function bootProbe(disturbs: boolean, signal: AbortSignal): Promise
   let witness = '';
   const onPhase = (text: string): void => void (witness = text);
   const recipe = { inputs, image, message: undefined, disturbs };
-  const saved = await takeSnapshot(recipe, join(work.dir, 'probe'), { onPhase, signal });
+  const saved = await takeSnapshot(recipe, join(work.path, 'probe'), { onPhase, signal });
   return `${witness} after ${saved.instructions} instructions and ${saved.clockNs} ns`;
 }

@@ -1,6 +1,6 @@
 /** Serializes plain data, including maps, bytes, bigints and `Infinity`, so that equal data yields equal bytes. */
 
-import { base64Bytes, base64Text, utf8Bytes, utf8Text } from '../../base/encodings.ts';
+import { utf8Bytes, utf8Text } from '../../base/encodings.ts';
 
 /**
  * Serializes data to its canonical bytes. Maps are sorted by key, but the fields of plain objects must always be
@@ -26,8 +26,8 @@ export function fromCanonical(bytes: Uint8Array): unknown {
  */
 function tag(this: Record<string, unknown>, name: string, value: unknown): unknown {
   const raw = this[name];
-  if (raw instanceof Uint8Array) return { $bytes: base64Text(raw) };
-  if (value instanceof Uint8Array) return { $bytes: base64Text(value) };
+  if (raw instanceof Uint8Array) return { $bytes: raw.toBase64() };
+  if (value instanceof Uint8Array) return { $bytes: value.toBase64() };
   if (typeof raw === 'bigint') return { $int: String(raw) };
   if (raw === Infinity) return { $infinity: true };
   if (!(value instanceof Map)) return value;
@@ -36,7 +36,7 @@ function tag(this: Record<string, unknown>, name: string, value: unknown): unkno
 
 function untag(_name: string, value: unknown): unknown {
   if (value === null || typeof value !== 'object') return value;
-  if ('$bytes' in value) return base64Bytes(value.$bytes as string);
+  if ('$bytes' in value) return Uint8Array.fromBase64(value.$bytes as string);
   if ('$int' in value) return BigInt(value.$int as string);
   if ('$infinity' in value) return Infinity;
   if ('$map' in value) return new Map(value.$map as [unknown, unknown][]);

@@ -5,7 +5,7 @@
  * padded to that length with `.` and filler bytes, which are stripped when it is read. A response that is the shortest
  * decimal of an integer up to 2^53 is decoded as that integer.
  */
-import { base64Bytes, base64Text, exactText, utf8Bytes } from '../../base/encodings.ts';
+import { exactText, utf8Bytes } from '../../base/encodings.ts';
 import { allocate } from '../../base/memory.ts';
 import type {
   Bytes,
@@ -116,7 +116,7 @@ export function encodeValue(value: Value, valueBytes: number): Bytes {
 function asRawBytes(value: Value): Bytes | undefined {
   const { b64 } = value as { readonly b64?: unknown };
   if (typeof b64 !== 'string' || !BASE64.test(b64)) return undefined;
-  const bytes = base64Bytes(b64);
+  const bytes = Uint8Array.fromBase64(b64);
   return JSON.stringify(decodeScalar(bytes)) === JSON.stringify(value) ? bytes : undefined;
 }
 
@@ -179,7 +179,7 @@ function decodeElements(bytes: Bytes, { elementBytes: width, numbered }: ValueEn
 
 function decodeScalar(bytes: Bytes): Value {
   const text = exactText(bytes);
-  if (text === undefined) return { b64: base64Text(bytes) };
+  if (text === undefined) return { b64: bytes.toBase64() };
   if (/^-?\d{1,16}$/.test(text) && isShortestDecimal(text)) return Number(text);
   return text;
 }

@@ -1,5 +1,5 @@
 /** The `HERMES …` commands, which inspect and control a replica. */
-import { base64Text, exactText, latin1Text } from '../../base/encodings.ts';
+import { exactText, latin1Text } from '../../base/encodings.ts';
 import { nodeName } from '../../base/node-name.ts';
 import { OK, type Reply } from '../../cluster/wire/resp.ts';
 import { toReply, type ReplySource } from '../resp/resp-write.ts';
@@ -106,5 +106,5 @@ function setTracing(replica: Replica, on: boolean): Reply {
 function valueDocument(value: Uint8Array | null): { utf8: string } | { b64: string } | null {
   if (value === null) return null;
   const text = exactText(value);
-  return text === undefined ? { b64: base64Text(value) } : { utf8: text };
+  return text === undefined ? { b64: value.toBase64() } : { utf8: text };
 }

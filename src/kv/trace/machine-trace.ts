@@ -3,7 +3,6 @@
  * recorded both as readable events (`Tracer`) and as bytes that a replay must reproduce (`TraceReplayer`).
  */
 import { Writer } from '../../base/bytes.ts';
-import { base64Text } from '../../base/encodings.ts';
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeId, NodeRef, Result } from '../../base/operation.ts';
 import type { BootRecord, TraceEvent } from '../../base/trace-event.ts';
@@ -63,7 +62,7 @@ export class MachineTrace extends EffectsWriter {
     const atUs = (this.#at = this.#options.trueUs());
     const w = new Writer(256);
     this.#inputs.encode(input, w);
-    const bytes = base64Text(w.view());
+    const bytes = w.view().toBase64();
     this.#options.emit({ type: 'input', at: atUs, node: nodeName(this.#self.id), nowUs, bytes });
     // The matching send is determined when the traces of all replicas are merged.
     if (input.kind === 'message') this.#tracer.receive(atUs, input.from.id, input.message, '');
@@ -90,7 +89,7 @@ export class MachineTrace extends EffectsWriter {
   end(state: unknown): void {
     const atUs = this.#at;
     this.#tracer.end(atUs, state);
-    const bytes = base64Text(this.take());
+    const bytes = this.take().toBase64();
     this.#options.emit({ type: 'output', at: atUs, node: nodeName(this.#self.id), bytes });
   }
 }
@@ -117,7 +116,7 @@ function bootRecord(protocol: Protocol, at: number, start: IncarnationStart): Bo
       ...(seed !== undefined && { seed }),
     },
     ...(start.reborn === true && { reborn: true }),
-    ...(start.records && { records: start.records.map(base64Text) }),
-    ...(start.state && { state: base64Text(start.state) }),
+    ...(start.records && { records: start.records.map((record) => record.toBase64()) }),
+    ...(start.state && { state: start.state.toBase64() }),
   };
 }

@@ -2,7 +2,6 @@
  * Replays the recorded steps of real replicas. Each input is given to a fresh state machine of the same protocol, which
  * must produce the same bytes. This shows that the simulator and the explorer run the same code as real replicas.
  */
-import { base64Bytes } from '../../base/encodings.ts';
 import { copyBytes, sameBytes } from '../../base/memory.ts';
 import { Reader } from '../../base/bytes.ts';
 import type { NodeName } from '../../base/operation.ts';
@@ -110,7 +109,7 @@ export class TraceReplayer {
       return;
     }
     current.step++;
-    const input = current.inputs.decode(new Reader(base64Bytes(event.bytes)));
+    const input = current.inputs.decode(new Reader(Uint8Array.fromBase64(event.bytes)));
     if (input === undefined) {
       this.#fail(current, event.at, 'the input is corrupt');
       return;
@@ -135,7 +134,7 @@ export class TraceReplayer {
   }
 
   #output(current: ReplayedIncarnation, event: Extract<TraceEvent, { type: 'output' }>): void {
-    const recorded = base64Bytes(event.bytes);
+    const recorded = Uint8Array.fromBase64(event.bytes);
     const { expected } = current;
     current.expected = undefined;
     if (expected === undefined) this.#fail(current, event.at, 'an output has no matching input');
@@ -162,9 +161,9 @@ export class TraceReplayer {
 function bootMachine({ protocol, boot, out }: ReplayedIncarnation, former: unknown): unknown {
   const { machine, records } = protocol;
   const config = toConfig(protocol, boot);
-  if (boot.state !== undefined) return machine.load(base64Bytes(boot.state), config);
+  if (boot.state !== undefined) return machine.load(Uint8Array.fromBase64(boot.state), config);
   const log = (boot.records ?? []).map(
-    (text) => records.decode(new Reader(base64Bytes(text))) as unknown,
+    (text) => records.decode(new Reader(Uint8Array.fromBase64(text))) as unknown,
   );
   const { incarnation, nowUs } = boot;
   return machine.init(config, { incarnation, records: log, former }, nowUs, out);

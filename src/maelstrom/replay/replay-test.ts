@@ -1,5 +1,5 @@
 /** Replays a recorded test by delivering the same messages, in the same order, to the current node program. */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type WorkloadClient, performOperation } from '../clients/completion.ts';
@@ -62,7 +62,7 @@ export async function replayTest(
   const { test, dir, history } = stored;
   const program = await resolveBin(bin ?? test.bin);
   const record = await readJournal(dir);
-  const logDir = mkdtempSync(join(tmpdir(), 'hermes-replay-'));
+  using logDir = mkdtempDisposableSync(join(tmpdir(), 'hermes-replay-'));
   // The replay is meaningless once a node has crashed.
   const crash = new AbortController();
   const network = new RecordedOrder({
@@ -76,7 +76,7 @@ export async function replayTest(
     names: test.nodes,
     bin: program,
     args: test.args,
-    logDir,
+    logDir: logDir.path,
     network,
     nextName: () => '',
     onLog: () => {},
@@ -100,7 +100,6 @@ export async function replayTest(
     }
   } finally {
     await nodes.stop();
-    rmSync(logDir, { recursive: true, force: true });
   }
   const replayedHistory = await rebuildHistory(stored, pairs, record);
   const different = pairs.filter(

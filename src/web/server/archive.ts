@@ -1,5 +1,5 @@
 /** Exports a run as a .tar.gz of its directory, and imports such archives into a store. */
-import { mkdtemp, readdir, rename, rm, stat } from 'node:fs/promises';
+import { mkdtempDisposable, readdir, rename, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { create, extract } from 'tar';
@@ -21,25 +21,21 @@ const IN_RUN = /^(?:\.\/)?[^/.][^/]*\/\d{8}T\d{6}[^/]*(?:\/|$)/;
  */
 export async function unpackRuns(file: string, store: string): Promise<string[]> {
   makeStoreDirectory(store);
-  const staging = await mkdtemp(join(store, '.added-'));
-  try {
-    const runs = await unpack(file, staging);
-    const [first] = runs;
-    if (first === undefined)
-      throw new UserError(
-        `${file} does not contain a run.`,
-        'Export one from the page of hermes serve.',
-      );
-    for (const run of runs) await assertAbsent(join(store, run));
-    for (const run of runs) {
-      makeStoreDirectory(dirname(join(store, run)));
-      await rename(join(staging, run), join(store, run));
-      restrictDirectory(join(store, run));
-    }
-    return runs.map((run) => join(store, run));
-  } finally {
-    await rm(staging, { recursive: true, force: true });
+  await using staging = await mkdtempDisposable(join(store, '.added-'));
+  const runs = await unpack(file, staging.path);
+  const [first] = runs;
+  if (first === undefined)
+    throw new UserError(
+      `${file} does not contain a run.`,
+      'Export one from the page of hermes serve.',
+    );
+  for (const run of runs) await assertAbsent(join(store, run));
+  for (const run of runs) {
+    makeStoreDirectory(dirname(join(store, run)));
+    await rename(join(staging.path, run), join(store, run));
+    restrictDirectory(join(store, run));
   }
+  return runs.map((run) => join(store, run));
 }
 
 async function unpack(file: string, dir: string): Promise<string[]> {
