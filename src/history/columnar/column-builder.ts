@@ -14,7 +14,7 @@ import { contradicts, isWriting } from '../written.ts';
 import type { KeyGroups } from './key-groups.ts';
 import { KeyTable } from './keys.ts';
 import { LongTimes } from './long-times.ts';
-import { OpenOperations } from './open-operations.ts';
+import { ProcessMap } from '../process-map.ts';
 import {
   RESULT,
   CALL,
@@ -83,7 +83,8 @@ export class ColumnBuilder {
   readonly longTimes = new LongTimes();
   readonly #valueNormalizer = new ValueNormalizer(this.values);
   readonly #keys = new KeyTable();
-  readonly #open = new OpenOperations();
+  /** The index of each process's open operation. */
+  readonly #open = new ProcessMap<number>();
   #operations = new Operations();
   /** For each operation name, its standard name, whether it writes its value, and whether it is a read. */
   readonly #standardNames: string[] = [];
@@ -168,12 +169,12 @@ export class ColumnBuilder {
   add(event: ScannedEvent, index: number): boolean {
     if (index > EVENT_INDEX_MAX && this.#hasSpilled) throw indexOverflowError();
     if (index > EVENT_INDEX_MAX) return false;
-    const open = this.#open.of(event.process);
+    const open = this.#open.get(event.process) ?? -1;
     if (event.type === INVOKE) {
       if (open >= 0 || event.f < 0) return false;
       if (this.#hasKeyTuples !== false && !this.#splitInvocation(event)) return false;
       if ((event.key < 0 || this.#hasKeyTuples) && this.#mayNameKeys(event)) return false;
-      this.#open.open(event.process, this.#invoke(event, index));
+      this.#open.set(event.process, this.#invoke(event, index));
       return true;
     }
     if (open < 0) return false;
@@ -195,7 +196,7 @@ export class ColumnBuilder {
     this.#normalizeValues(event);
     if (event.type === OK && !this.#matchesInvocation(ops, at, nameId, event)) return false;
     if (event.result !== NONE && !this.#hasPlainResult(nameId, event)) return false;
-    this.#open.close(event.process);
+    this.#open.delete(event.process);
     ops[at + KIND] = 4 * nameId + event.type;
     if (event.type === INFO) return true;
     ops[at + RET] = this.#rank(key);
@@ -244,12 +245,15 @@ export class ColumnBuilder {
   /** Writes all completed operations to disk, and keeps only the open operations in memory. */
   spill(groups: KeyGroups): void {
     const open = new Operations();
-    const busyProcesses = this.#open.busy();
+    const busyProcesses = this.#open
+      .entries()
+      .toSorted(([, a], [, b]) => a - b)
+      .map(([process]) => process);
     let next = 0;
     for (const [ops] of this.#operations.chunks(true))
       for (let at = 0; at < ops.length; at += STRIDE)
         if (((ops[at + KIND] as number) & 3) !== OPEN) groups.put(ops, at);
-        else this.#open.open(busyProcesses[next++] as number | string, open.copy(ops, at));
+        else this.#open.set(busyProcesses[next++] as number | string, open.copy(ops, at));
     this.#operations = open;
     this.#hasSpilled = true;
   }

@@ -1,13 +1,14 @@
 /** Retrieves selected events, such as the evidence for an anomaly, as objects in a second pass over a history file. */
 import type { HistoryParser } from '../history-parser.ts';
 import type { HistoryEvent } from '../event.ts';
-import { OpenOperations } from './open-operations.ts';
+import { ProcessMap } from '../process-map.ts';
 import { INVOKE, type ScannedEvent } from './scanned.ts';
 
 export class EventPicker {
   readonly #wanted: ReadonlySet<number>;
   readonly #records: { record: Record<string, unknown>; line: number }[] = [];
-  readonly #open = new OpenOperations();
+  /** The index of each process's open operation. */
+  readonly #open = new ProcessMap<number>();
   /**
    * These counters track how many selected invocations have not been seen yet, and how many selected operations have
    * not completed yet.
@@ -38,12 +39,12 @@ export class EventPicker {
   wants({ process, type }: ScannedEvent, event: number): boolean {
     if (type === INVOKE) {
       if (!this.#wanted.has(event)) return false;
-      this.#open.open(process, event);
+      this.#open.set(process, event);
       this.#unseenInvocations--;
       return true;
     }
-    if (this.#open.of(process) < 0) return false;
-    this.#open.close(process);
+    if (this.#open.get(process) === undefined) return false;
+    this.#open.delete(process);
     this.#missingCompletions--;
     return true;
   }

@@ -1,6 +1,6 @@
 /** Pairs the invocations and completions of transactions and passes them to the column builder. */
 import type { MicroReader } from './micro-reader.ts';
-import { OpenOperations } from './open-operations.ts';
+import { ProcessMap } from '../process-map.ts';
 import { INFO as INFO_EVENT, OK as OK_EVENT } from './operations.ts';
 import { INVOKE, type ScannedEvent } from './scanned.ts';
 import type { TxnBuilder } from './txn-builder.ts';
@@ -10,7 +10,8 @@ export class TxnPairer {
   readonly columns: TxnBuilder;
   /** The reader that holds the micro-operations of the current event. */
   readonly reader: MicroReader;
-  readonly #open = new OpenOperations();
+  /** The index of each process's open operation. */
+  readonly #open = new ProcessMap<number>();
 
   constructor(columns: TxnBuilder, reader: MicroReader) {
     this.columns = columns;
@@ -22,22 +23,22 @@ export class TxnPairer {
    * invocation.
    */
   add({ process, type, micros }: ScannedEvent, event: number): boolean {
-    const t = this.#open.of(process);
+    const t = this.#open.get(process) ?? -1;
     const reportedMicros = micros < 0 ? undefined : this.reader.micros;
     if ((type === INVOKE) !== t < 0) return false;
     if (type === INVOKE) {
-      this.#open.open(process, this.columns.invoke(process, event, reportedMicros));
+      this.#open.set(process, this.columns.invoke(process, event, reportedMicros));
       return true;
     }
-    this.#open.close(process);
+    this.#open.delete(process);
     const outcome = type === OK_EVENT ? OK : type === INFO_EVENT ? INFO : FAIL;
     return this.columns.complete(t, outcome, event, reportedMicros);
   }
 
   /** Marks the transactions that never completed as indeterminate, and returns the columns. */
   finish(): Txns {
-    for (const process of this.#open.busy())
-      this.columns.complete(this.#open.of(process), INFO, -1);
+    for (const [, t] of this.#open.entries().toSorted(([, a], [, b]) => a - b))
+      this.columns.complete(t, INFO, -1);
     return this.columns.finish();
   }
 }
