@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { cases, TEST_SEED } from './cases.case.ts';
 import { random } from './random.ts';
+import { isSecretName } from './secret-rules.ts';
 import {
-  isSecretName,
   redact,
   redactAddresses,
   redactArguments,

@@ -4,7 +4,7 @@
  *
  * A sandbox and the hub run as root, because packet faults need `NET_ADMIN` and engines grant it only to root.
  */
-import { isSecretName } from '../../base/secrets.ts';
+import { isSecretName } from '../../base/secret-rules.ts';
 import type { Command } from '../driver.ts';
 import { INSIDE } from './inside-paths.ts';
 import { labelFlags, volumeLabels } from './labels.ts';

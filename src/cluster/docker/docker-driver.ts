@@ -6,7 +6,7 @@ import type { ChildProcess } from 'node:child_process';
 import type { Socket } from 'node:net';
 import type { Readable, Writable } from 'node:stream';
 import { given } from '../../base/given.ts';
-import { isSecretName } from '../../base/secrets.ts';
+import { isSecretName } from '../../base/secret-rules.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { createRemote, Rpc } from '../control/rpc.ts';
 import type {

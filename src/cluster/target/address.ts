@@ -1,5 +1,6 @@
 /** Parses `--address`, which is a list of `host:port` pairs or of URLs. */
-import { MASK, redactAddresses, splitAddresses } from '../../base/secrets.ts';
+import { splitAddresses } from '../../base/secret-rules.ts';
+import { MASK, redactAddresses } from '../../base/secrets.ts';
 import { didYouMean } from '../../base/nearest.ts';
 import { UserError } from '../../base/user-error.ts';
 

@@ -1,5 +1,5 @@
 /** Lists and replaces the local ports and Unix sockets that a process's variables tell it to connect to. It is pure. */
-import { isSecretName } from '../../../base/secrets.ts';
+import { isSecretName } from '../../../base/secret-rules.ts';
 import type { Address } from '../../../cluster/driver.ts';
 import { rewriteEnv } from './rewrite-env.ts';
 

@@ -1,5 +1,5 @@
 /** Finds the ports of this machine in the environment of a process, and replaces them. */
-import { isSecretName } from '../../../base/secrets.ts';
+import { isSecretName } from '../../../base/secret-rules.ts';
 import { findDefaultPort } from '../../../cluster/target/address.ts';
 
 type Replace = (port: number, host: string) => number | undefined;

@@ -1,5 +1,6 @@
 /** Masks the parameters of steps by their names and their form. The history masks the known secrets by their values as well. */
-import { isSecretName, MASK } from '../../../base/secrets.ts';
+import { isSecretName } from '../../../base/secret-rules.ts';
+import { MASK } from '../../../base/secrets.ts';
 
 /** Tables, columns and keys with these words hold the sessions and tokens that an application generates itself. */
 const SENSITIVE_WORD =
