@@ -179,6 +179,12 @@ test('a state that another revision has saved in another layout is a deviation o
   );
 });
 
+test.each(['input', 'output'])('reports an %s that is not base64 as a deviation', (type) => {
+  const at = replica.events.findIndex((event) => event.type === type);
+  const damaged = replica.events.map((event, i) => (i === at ? { ...event, bytes: '?' } : event));
+  expect(replayTrace(damaged).deviations).toMatchObject([{ what: `the ${type} is corrupt` }]);
+});
+
 test('detects and locates any step whose output was modified', () => {
   const outputs = replica.events.flatMap((event, i) =>
     event.type === 'output' && event.bytes !== '' ? [i] : [],

@@ -65,8 +65,11 @@ export class TraceReplayer {
     if (event.type === 'boot') this.#boot(event);
     const current = this.#incarnations.get(event.node);
     if (current === undefined) return;
-    if (event.type === 'input') this.#input(current, event);
-    if (event.type === 'output') this.#output(current, event);
+    if (event.type !== 'input' && event.type !== 'output') return;
+    const bytes = decodeBase64(event.bytes);
+    if (bytes === undefined) this.#fail(current, event.at, `the ${event.type} is corrupt`);
+    else if (event.type === 'input') this.#input(current, event, bytes);
+    else this.#output(current, event, bytes);
   }
 
   /** The result of the replay so far. */
@@ -103,13 +106,17 @@ export class TraceReplayer {
     });
   }
 
-  #input(current: ReplayedIncarnation, event: Extract<TraceEvent, { type: 'input' }>): void {
+  #input(
+    current: ReplayedIncarnation,
+    event: Extract<TraceEvent, { type: 'input' }>,
+    bytes: Uint8Array,
+  ): void {
     if (current.expected !== undefined) {
       this.#fail(current, event.at, 'the output of the previous step is missing');
       return;
     }
     current.step++;
-    const input = current.inputs.decode(new Reader(Uint8Array.fromBase64(event.bytes)));
+    const input = current.inputs.decode(new Reader(bytes));
     if (input === undefined) {
       this.#fail(current, event.at, 'the input is corrupt');
       return;
@@ -133,8 +140,11 @@ export class TraceReplayer {
     }
   }
 
-  #output(current: ReplayedIncarnation, event: Extract<TraceEvent, { type: 'output' }>): void {
-    const recorded = Uint8Array.fromBase64(event.bytes);
+  #output(
+    current: ReplayedIncarnation,
+    event: Extract<TraceEvent, { type: 'output' }>,
+    recorded: Uint8Array,
+  ): void {
     const { expected } = current;
     current.expected = undefined;
     if (expected === undefined) this.#fail(current, event.at, 'an output has no matching input');
@@ -155,6 +165,14 @@ export class TraceReplayer {
     const current = this.#load(boot.protocol)?.revision ?? recorded;
     const revisionField = current !== recorded && { revision: { recorded, current } };
     this.#deviations.push({ node, incarnation, step, at, what: message, ...revisionField });
+  }
+}
+
+function decodeBase64(text: string): Uint8Array | undefined {
+  try {
+    return Uint8Array.fromBase64(text);
+  } catch {
+    return undefined;
   }
 }
 
