@@ -169,7 +169,7 @@ function classify(results: Results | undefined, { violates }: Variant): Outcome 
   const anomaly = results.anomalies.find(({ form }) => violates !== undefined && form === violates);
   if (anomaly === undefined) return { name: 'invalid' };
   const { schedule, replays } = findTrace(anomaly) ?? {};
-  const name = `found by ${schedule ? 'a schedule' : 'the random phase'}`;
+  const name = `found by ${schedule ? 'an experiment' : 'the random phase'}`;
   return { name, seconds: measureSeconds(results), replays };
 }
 

@@ -153,7 +153,7 @@ export default class CheckCommand extends HermesCommand {
     steps: Flags.integer({
       min: 1,
       description:
-        'maximum search steps per key (default: one million, plus 200 per operation, or 40 with wgl), or per isolation level for transactions (default: ten million, plus 250 per read or write)',
+        'maximum iterations of the search per key (default: one million, plus 200 per operation, or 40 with wgl), or per isolation level for transactions (default: ten million, plus 250 per read or write)',
     }),
     'check-memory': Flags.string({
       description: "memory limit, such as 512m or 8g (default: a quarter of the machine's memory)",

@@ -133,7 +133,7 @@ describe.runIf(mount === true)(`on FUSE${mount === true ? '' : ` (skipped: ${mou
   test('a run in which no node takes the step is unknown (nightly)', async () => {
     expect(await fuzzAsJson(`${STORE} ${killBefore('removal of nothing')}`)).toMatchObject({
       valid: 'unknown',
-      why: expect.stringContaining('No node was crashed before a disk step'),
+      why: expect.stringContaining('No node was crashed before a disk operation'),
     });
   });
 
@@ -157,7 +157,7 @@ describe.runIf(mount === true)(`on FUSE${mount === true ? '' : ` (skipped: ${mou
   test('a correct target passes, and the summary has the coverage (nightly)', async () => {
     const { code, stdout } = await fuzz(`${STORE} --nemesis steps --verbose`, { FIXED: '1' });
     expect(stdout.replaceAll(/\s+/g, ' ')).toMatch(
-      /disk steps a node was crashed at [1-9]\d* of \d+ distinct file operations while running, and at [1-9]\d* of \d+ during recovery not crashed at the \S/,
+      /crash points a node was crashed at [1-9]\d* of \d+ distinct disk operations while running, and at [1-9]\d* of \d+ during recovery not crashed at the \S/,
     );
     expect(stdout).toMatch(/maintenance +compaction before \d+ faults?, completed [1-9]/);
     expect(code).toBe(0);

@@ -4,7 +4,7 @@ import { Args, Flags } from '../src/cli/oclif.ts';
 export default class ReplayCommand extends HermesCommand {
   static override summary = 'repeat a recipe or a recorded run, or step through a named trace';
   static override description =
-    'RUN is a run directory, a file in it, or a seed; the default is the latest run. A recipe from hermes hunt or hermes shrink is repeated with new seeds on the current source, until it fails. A simulated run or one of --exact is repeated exactly, and any other with the same plan and seed. With --verify-trace no cluster is started: the steps recorded by hermes fuzz --trace are fed to fresh state machines, which must produce the same effects. If they differ and the run was recorded under another protocol revision, the exit code is 2. RUN may also be the name of a protocol trace, such as G3 or F1, or a playground link (hermes page); both are shown step by step. A scenario file from nwtnni/paxos (JSON with steps such as Start, Put, Get and Crash) runs on simulated replicas unless --runtime says otherwise.';
+    'RUN is a run directory, a file in it, or a seed; the default is the latest run. A recipe from hermes hunt or hermes shrink is repeated with new seeds on the current source, until it fails. A simulated run or one of --exact is repeated exactly, and any other with the same plan and seed. With --verify-trace no cluster is started: the transitions recorded by hermes fuzz --trace are fed to fresh state machines, which must produce the same effects. If they differ and the run was recorded under another protocol revision, the exit code is 2. RUN may also be the name of a protocol trace, such as G3 or F1, or a playground link (hermes page); both are shown step by step. A scenario file from nwtnni/paxos (JSON with steps such as Start, Put, Get and Crash) runs on simulated replicas unless --runtime says otherwise.';
   static override examples = [
     '<%= config.bin %> replay',
     '<%= config.bin %> replay G3 --rules published',
@@ -29,7 +29,7 @@ export default class ReplayCommand extends HermesCommand {
       exclusive: ['verify-trace', 'shell-at'],
     }),
     'verify-trace': Flags.boolean({
-      description: 'check the recorded steps against fresh state machines',
+      description: 'check the recorded transitions against fresh state machines',
     }),
     'shell-at': Flags.integer({
       min: 0,

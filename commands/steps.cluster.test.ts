@@ -236,7 +236,7 @@ test('a trap finds a crash on a path that only the load takes, and a replay repe
   const { code, summary, stored, read } = await run(directory, ['fuzz', '--nemesis', 'steps']);
   expect(code, summary).toBe(1);
   expect(summary).toMatch(/api[12] is killed before this reaches redis: .*SADD KEY:b /);
-  expect(summary).toMatch(/trap a crash before "api → redis SADD \?:b/);
+  expect(summary).toMatch(/trigger a crash before "api → redis SADD \?:b/);
   expect(JSON.parse(read('replay-plan.json')).steps.traps.only.at(-1).kind).toBe('kill');
   const replayed = await run(directory, ['replay', stored]);
   expect([replayed.code, replayed.results().steps?.schedules]).toEqual([1, {}]);

@@ -104,7 +104,7 @@ describe('a start that fails', { timeout: 300_000 }, () => {
     const { code, summary, output } = await runApi(serve(handler, failOnce));
     expect(code, output).toBe(0);
     expect(summary).toContain('an earlier start failed');
-    expect(summary).not.toContain('no schedule could run');
+    expect(summary).not.toContain('no experiment could run');
   });
 });
 

@@ -65,7 +65,7 @@ describe('an application', () => {
       `${RESTART_AND_KILL}, opsPerKey: 0, timeout: '30s'`,
       'the restart of redis',
     ],
-    ['no-reconnect', '', 'the reset in the schedule of key \\d+'],
+    ['no-reconnect', '', 'the reset in the experiment on key \\d+'],
   ] as const)(
     'fails if one instance does not reconnect, although a kill follows (%#)',
     async ([mode, members, fault]) => {

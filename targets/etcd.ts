@@ -28,7 +28,7 @@ import { EtcdWatch } from './etcd/watch.ts';
 import { onAnyNode } from './shared/run-namespace.ts';
 
 const LOCK_CAVEAT =
-  'The lock workload checks mutual exclusion, which etcd does not promise: a lease can expire while its client still uses the lock.';
+  'The lock workload checks mutual exclusion, which etcd does not guarantee: a lease can expire while its client still uses the lock.';
 
 const GUARANTEES = 'https://etcd.io/docs/v3.6/learning/api_guarantees/';
 

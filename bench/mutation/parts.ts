@@ -23,7 +23,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
     ],
     tests: ['src/checkers/{properties,assertions}/*verify.test.ts'],
   },
-  // The tests of `obligation.test.ts` plan whole runs, which takes too long for each mutant.
+  // The tests of `requirement.test.ts` plan whole runs, which takes too long for each mutant.
   requirements: {
     sources: ['src/runner/requirements/*.ts'],
     tests: ['src/runner/requirements/!(requirement).test.ts'],

@@ -27,7 +27,7 @@ const ROWS: Record<Circumstance, string> = {
   abort: '`disconnect` had just used `ss -K`',
   port: 'its port was taken',
   clock: 'its clock was moved',
-  knobs: 'it was starting with [knobs](targets.md#knobs)',
+  knobs: "it was starting with [the seed's server settings](targets.md#server-settings)",
 };
 
 /** Returns the header and the rows. */

@@ -42,7 +42,7 @@ describe('the table of shapes', () => {
 });
 
 test('every kind has a row in the implementation table', () => {
-  const section = page.slice(page.indexOf('## Implementation'));
+  const section = readDoc('internals/fault-injection.md');
   const kinds = Array.from(section.matchAll(/^\| `([a-z]+)` \|/gm), ([, kind]) => kind);
   expect(kinds).toEqual([...FAULT_KINDS].filter((kind) => kinds.includes(kind)));
   expect(new Set(kinds)).toEqual(new Set(FAULT_KINDS));

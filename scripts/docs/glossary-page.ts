@@ -6,48 +6,47 @@ import { type Word, WORDS } from '../../src/base/words.ts';
 export const DEFINED_ELSEWHERE: Readonly<Record<string, string>> = {
   '[Benchmarks](../store/bench.md)': 'closed loop, latency, open loop, percentile',
   '[Checkers](checkers.md)':
-    'bank, bounds, chain, checker, divergent, duplicate, elle, evidence, frontier, G-monotonic, greedy, invalid, kafka, linearizable-updates, model, monotonic, no-serial-order, not-serializable, phantom-row, property, read-committed-biswas, register, self-check, session, set-full, stale read, stats, valid, watch, watch-log, weak, wgl, zones',
-  '[Concepts](../guides/concepts.md)': 'anomaly, linearizable, schedule',
+    'bank, bounds, chain, checker, divergent, duplicate, elle, evidence, frontier, G-monotonic, greedy, invalid, kafka, linearizable-updates, long-fork, model, monotonic, no-serial-order, not-serializable, phantom-row, property, read-committed-biswas, register, self-check, session, set-full, stale read, stats, valid, watch, watch-log, weak, wgl, zones',
+  '[Concepts](../guides/concepts.md)': 'anomaly, guarantee, linearizable, plan, schedule',
   '[Compose](../guides/compose.md)': 'Compose',
   '[Faults](faults.md)':
-    'bridge, clock, corrupt, delete, disconnect, disk, effective, episode, handover, heal, kill, link, loss, member, messages, nemesis, partition, pause, power, restart, rollout, shape, sweep, throttle, upgrade',
+    'bridge, catch-up, clock, corrupt, delete, disconnect, disk, disk operation, effective, episode, handover, heal, kill, link, loss, member, messages, nemesis, partition, pause, power, preset, restart, rollout, shape, throttle',
   '[The Hermes protocol](../store/protocol.md)':
-    'ACK, coordinator, epoch, incarnation, INV, invariant, lease, RMW, serving, timestamp, VAL, view',
+    'ACK, coordinator, epoch, incarnation, INV, invariant, lease, purge, RMW, serving, timestamp, VAL, view',
   '[History formats](histories.md)':
     'add, append, cas, fail, getset, history, indeterminate, ok, process',
-  '[Hunting for bugs](../guides/hunt.md)': 'round, signature, suspect, wasted',
+  '[Hunting for bugs](../guides/hunt.md)': 'hunt, round, signature, suspect, wasted',
   '[Recipes](../guides/recipes.md)': 'inconclusive, recipe',
+  '[How hermes searches](../internals/search.md)': 'trial',
   '[Injectable bugs](../store/bugs.md)': 'bug',
   '[Kubernetes](../guides/kubernetes.md)': 'Kubernetes',
   '[Protocols](../store/protocols.md)': 'protocol',
   '[Running replicas manually](../store/replica.md)': 'NOTMEMBER, RESP',
   '[Runs](runs.md)':
-    'crash, log-pattern, netns, obligation, outage, output, panic, runtime, updates',
+    'barrier write, crash, final partitions, log-pattern, netns, outage, output, panic, requirement, runtime, updates, upgrade',
   '[Using hermes in your project](../guides/project.md)': 'shard',
   '[The simulator](../store/simulator.md)': 'stuck',
   '[SQL transactions](../guides/sql.md)': 'invariant-violation',
   '[Serial runs](serial-runs.md)': 'masked, serial run',
-  '[Steps](steps.md)': 'race, relay, step, trap',
+  '[Steps](steps.md)': 'experiment, race, relay, step, triggered fault',
   '[Suites](../guides/suites.md)': 'suite',
-  '[Targets](targets.md)': 'knob, target',
+  '[Targets](targets.md)': 'maintenance operation, server setting, target',
   '[Test files](tests.md)':
-    'action, always, assertion, custom, eventually, http, no-recovery, observation, settle, sometimes',
+    'action, always, assertion, custom, eventually, http, no-recovery, observation, preflight, settle, sometimes',
   '[Tutorial](../guides/tutorial.md)': 'seed',
   '[Unknown verdicts](../guides/unknown.md)':
-    'aborted-socket, ambiguous, budget, fault-not-applied, initial-check, livelock, lost, no-response, not-atomic, not-confirmed, not-proved, not-recovered, not-settled, nothing-to-check, skipped-check, supervisor, unknown, unsupported-call',
+    'aborted-socket, ambiguous, budget, fault-not-applied, initial-check, livelock, lost, no-response, not-atomic, not-confirmed, not-proved, not-recovered, not-settled, nothing-to-check, skipped-check, supervisor, unfinished, unknown, unsupported-call',
   '[Workloads](workloads.md)': 'damaged-value, mutex, workload',
 };
 
 /** The lines with these labels are easy to misread. The others explain themselves, or another page does. */
 const EXPLAINED_LABELS: readonly (keyof typeof LABELS)[] = [
   'also refuted',
-  'by chance',
   'detected',
   'effects',
   'errors',
   'faults near',
   'not refuted',
-  'resembles',
   'weakest',
 ];
 

@@ -1,4 +1,4 @@
-/** Lists what every mode of every system promises, and generates the last section of `targets.md` from that list. */
+/** Lists what every mode of every system guarantees, and generates the last section of `targets.md` from that list. */
 import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { Mode } from '../../src/base/mode.ts';
@@ -49,7 +49,7 @@ function loadClient(scheme: string): ReturnType<typeof loadUrlTarget> {
   return load('').catch(() => load('/app'));
 }
 
-/** Returns the checks that test the promises of a mode. */
+/** Returns the checks that test the guarantees of a mode. */
 export function listChecks({ promises, documented = {} }: Mode): string[] {
   return [...new Set([...promises, ...Object.keys(documented)])];
 }
@@ -58,11 +58,11 @@ export function listChecks({ promises, documented = {} }: Mode): string[] {
 const CRASH_FAULTS =
   '`power`, `disk:lose-unsynced`, `disk:torn`, `kill`, `partition:restart`, `corrupt`, `disk:full`, `disk:eio`';
 
-const HEADING = '## Promises\n';
+const HEADING = '## Guarantees\n';
 const INTRODUCTION = `${HEADING}
 <!-- npm run docs generates the rest of this page from the modes in targets/ and src/kv/protocols. -->
 
-Each mode lists its [checks](checkers.md), with the vendor's promise in parentheses where it first appears.
+Each mode lists its [checks](checkers.md), with the vendor's guarantee in parentheses where it first appears.
 A system's first mode is its default.
 Consistency models apply to the transactional workloads, and \`kafka\`, \`total-queue\`, \`watch\`, \`long-fork\` and
 \`list-after-write\` to their own.
@@ -75,7 +75,7 @@ interface Caveat {
   readonly text: string;
 }
 
-/** Returns the page of targets with its section on promises regenerated. */
+/** Returns the page of targets with its section on guarantees regenerated. */
 export async function withPromises(page: string): Promise<string> {
   const [handwritten] = page.split(HEADING);
   return `${handwritten}${await renderPromises()}`;
@@ -120,7 +120,7 @@ function summarizeChecks(mode: Mode): string {
   return describeChecks(mode, new Set());
 }
 
-/** Omits the promises that are already in `quoted`, and adds the others to it. */
+/** Omits the guarantees that are already in `quoted`, and adds the others to it. */
 function describeChecks(mode: Mode, quoted: Set<string>): string {
   const checks = listChecks(mode).map((check) => {
     const promise = mode.documented?.[check];

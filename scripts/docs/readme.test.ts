@@ -5,14 +5,10 @@ import { exampleFile } from './write.ts';
 
 const readme = readDoc('../README.md');
 
-test.each(['../README.md', 'guides/tutorial.md'])(
-  'the test file in %s is that of the example (npm run docs copies it)',
-  (path) => {
-    const page = readDoc(path);
-    expect(page).toContain('defineTest');
-    expect(page).toBe(withFileContents(page, exampleFile));
-  },
-);
+test('the test file is that of the example (npm run docs copies it)', () => {
+  expect(readme).toContain('defineTest');
+  expect(readme).toBe(withFileContents(readme, exampleFile));
+});
 
 test('the figures on speed are those of the performance page', () => {
   const million = readFigures('registers, 5,000 keys, EDN');

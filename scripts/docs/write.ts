@@ -38,7 +38,7 @@ export async function bugsDoc(): Promise<string> {
 }
 
 if (import.meta.main) {
-  for (const page of ['../README.md', 'guides/tutorial.md', 'reference/library.md'])
+  for (const page of ['../README.md', 'reference/library.md'])
     writeFileSync(docPath(page), withFileContents(readDoc(page), exampleFile));
   writeFileSync(docPath('reference/glossary.md'), glossaryPage());
   writeFileSync(docPath('store/bugs.md'), await bugsDoc());

@@ -47,7 +47,7 @@ function listPrintedLabels(): string[] {
 
 test('every label in the source of a summary has an explanation', () => {
   const labels = listPrintedLabels();
-  expect(labels).toEqual(expect.arrayContaining(['masked', 'not crashed', 'trap', 'groups']));
+  expect(labels).toEqual(expect.arrayContaining(['masked', 'not crashed', 'trigger', 'groups']));
   expect(labels.filter((label) => explainLabel(label) === undefined)).toEqual([]);
 });
 

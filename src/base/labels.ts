@@ -50,10 +50,10 @@ const VERDICT = {
 
 /** The labels that describe a run. */
 const RUN = {
+  'crash points':
+    'At how many of the distinct disk operations a node was crashed, while running and during recovery.',
   deferred: 'The keys and checkers that could be checked only after the run, with the reasons.',
   detected: 'When, and at which operation, the check during the run found the first violation.',
-  'disk steps':
-    'At how many of the distinct disk steps a node was crashed, while running and during recovery.',
   effects:
     'The measured effects of disk, power, clock and corruption faults, such as the unsynced bytes that were discarded.',
   errors:
@@ -64,8 +64,6 @@ const RUN = {
   executable: "The path and the checksum of the server's executable.",
   faults:
     'The faults that were injected. For a run or a hunt, it also says how many of them took effect. hermes skips a fault that would take down the last node with the data.',
-  'final tour':
-    'How many majorities served every key again at the end, each while the other nodes were cut off.',
   'final write': 'The node that accepted a write after all faults were healed.',
   handovers: 'How often a new majority served an update and a read after a partition had moved.',
   interrupted:
@@ -77,7 +75,9 @@ const RUN = {
   longest: 'The duration of the longest effective fault of each kind.',
   maintenance:
     'The maintenance operations, such as compactions, that ran in the background or before faults, and how often they completed.',
-  'not crashed': 'The disk steps at which no node was crashed.',
+  majorities:
+    'How many majorities served every key again during the final partitions, each while the other nodes were cut off.',
+  'not crashed': 'The disk operations at which no node was crashed.',
   'not removed': 'The resources or data that hermes could not remove. Remove them yourself.',
   'not tested':
     'The faults, settings and checks that the run did not include. The pass says nothing about them. --verbose gives the reasons.',
@@ -113,13 +113,13 @@ const APPLICATION = {
   masked:
     'The paths of the state that were not compared, or only in part, because they hold times or generated values.',
   'not covered':
-    'What the schedules, the traps or the comparison left out. A bug there would not have been found.',
+    'What the experiments, the triggered faults or the comparison left out. A bug there would not have been found.',
   replayed:
-    'How often a schedule failed again when hermes repeated it. For an exact run, the first event that differs in the replay.',
+    'How often an experiment failed again when hermes repeated it. For an exact run, the first event that differs in the replay.',
   services: 'The faults that took effect on each service, and the services that had none.',
   steps:
-    "How many of an application's schedules and traps ran, out of those that hermes derived. For hermes explore, the length of the counterexample.",
-  trap: 'The fault that a trap injected before the failure, and the request at which it fired.',
+    "How many of an application's experiments and triggered faults ran, out of those that hermes derived. For hermes explore, the length of the counterexample.",
+  trigger: 'The triggered fault that preceded the failure, and the request that triggered it.',
 };
 
 /** The labels of files, and of commands to run next. */
@@ -132,13 +132,13 @@ const NEXT = {
   page: 'The HTML page that plays the smallest run.',
   repeat:
     'The command that runs the same test again. On real nodes, the timing and so the verdict may differ.',
-  replay: 'The command that repeats the stored plan, or only the schedule that failed.',
+  replay: 'The command that repeats the stored plan, or only the experiment that failed.',
   report: 'The HTML report, with the verdict, the evidence and a timeline.',
   shrink: 'The command that reduces the failure to a small example or a recipe.',
   // oxlint-disable-next-line unicorn/no-thenable -- Only a function would make the object a thenable.
   then: 'The commands that inject faults into the new cluster and stop it.',
   try: 'A command or a flag to try next, for example a higher limit if the check reached one.',
-  'try next': 'A command or a step to try next.',
+  'try next': 'A command or an action to try next.',
 };
 
 /** The labels of `hermes check`. */
@@ -170,7 +170,7 @@ const BATCH = {
 const HUNT = {
   'by chance': 'The probability that these runs of a recipe would all have passed without a fix.',
   control:
-    'How often a recipe failed without one of its ingredients, and whether that shows the ingredient to be needed.',
+    'How often a recipe failed without one of its factors, such as a fault or a setting, and whether that shows the factor to be needed.',
   details: 'Where to find the failures that the summary only counts.',
   example: 'The explanation of one failure with this signature.',
   fails: 'How often the recipe or the smallest run failed when it was repeated.',
@@ -202,7 +202,7 @@ const HUNT = {
   'triggered by': 'The events that the faults waited for, with the number of runs of each.',
   unexplained: 'The failures that no recipe matches, and why the search for one ended.',
   unpromised:
-    'The system violated a guarantee that it does not promise, so the failure is not counted as a bug.',
+    'The system violated a guarantee that its vendor does not give, so the failure is not counted as a bug.',
   wasted: 'The causes of the runs that tested nothing.',
   workload: 'The workload of the run or of the recipe.',
   workloads: 'The workloads that the hunt tried, or that the target supports.',

@@ -54,6 +54,10 @@ bank, wrong-total, wrong-accounts, negative-balance
 The checker for transfers between accounts. Every read of all accounts must return the same accounts (otherwise wrong-accounts) and the same total (wrong-total), and no balance may be negative (negative-balance).
 hermes check --checker bank --total-amount 100 history.edn
 
+barrier write, barrier
+A write to a fresh key that hermes makes before it compares the replicas. A replica that shows it must also have every update that was acknowledged earlier, so a replica that only lags is never reported as divergent.
+hermes fuzz --target etcd --verbose
+
 bounds, counting
 Checks that need no search, whichever of the indeterminate operations took effect. With bounds, each read of a counter must lie between the least and the greatest value that the adds and the earlier reads allow. With counting, no client may acquire a reentrant lock while another has acquired it more often than it can have released it.
 checker      9 ms, bounds 1 key
@@ -63,7 +67,7 @@ Shapes of a partition. A bridge splits the nodes into two groups, with one node 
 hermes fuzz --nemesis 'partition:[bridge,one-way]'
 
 budget, time, memory, crashed-check
-These reasons for an unknown verdict mean that the check did not finish. It exceeded its step limit (budget), its time limit (time) or its memory limit (memory), or it failed with an error (crashed-check). Raise the limit, or repeat the run with fewer clients per key.
+These reasons for an unknown verdict mean that the check did not finish. It exceeded its iteration limit (budget), its time limit (time) or its memory limit (memory), or it failed with an error (crashed-check). Raise the limit, or repeat the run with fewer clients per key.
 hermes check --check-time-limit 600 --check-memory 8g
 
 bug, injected bug, injectable bug, planted bug, mutation, zoo
@@ -74,6 +78,10 @@ cas, compare-and-set, mismatch, mismatched
 Compare-and-set writes a new value only if the key holds the expected one. Otherwise, the operation is recorded as fail, with the error mismatch and the value that it found. A mismatch is a normal result, and is checked like a read of that value.
 cas [4 9] → ok            the value changes from 4 to 9
 cas [4 7] → fail mismatch, observed 9
+
+catch-up, scripted episode, scripted episodes, large values
+A scripted episode in which a follower is stopped or cut off while the other nodes write megabytes of large values, and gets a second fault when it returns. Other scripts crash the leader under large values, or fail a disk during a maintenance operation.
+hermes fuzz --target etcd --print-plan
 
 chain, append-list, matching, inclusion, parts, backtracking
 A fast linearizability algorithm for counters and lists. The results reveal the order of the updates, so the checker only has to compare that order with real time. The algorithms append-list, matching, inclusion and queue do the same for other objects, backtracking searches the orders of a set's updates, and parts splits an object into independent pieces. With --verbose, the summary shows how many keys each algorithm checked.
@@ -100,7 +108,7 @@ The replica that receives a client's request and executes it. Hermes has no lead
 a client on n2 writes k1: n2 is the coordinator, n1 and n3 are followers
 
 corrupt, corruption, bitflip, beyond-promise
-A fault that damages a data file on a stopped minority of the nodes. A damaged node may refuse to start. If the system promises to detect corruption, a wrong response makes the run invalid. Otherwise, the verdict is unknown with the reason beyond-promise.
+A fault that damages a data file on a stopped minority of the nodes. A damaged node may refuse to start. If the system guarantees to detect corruption, a wrong response makes the run invalid. Otherwise, the verdict is unknown with the reason beyond-promise.
 hermes fuzz --target etcd --nemesis corrupt:bitflip
 
 crash, crashed
@@ -127,12 +135,16 @@ disk, lose-unsynced, torn
 A fault that makes a node's disk full, slow or faulty, or crashes the node during an fsync and discards unsynced writes. It tests whether a system syncs its data before responding.
 hermes fuzz --nemesis disk:full
 
+disk operation, disk operations, crash point
+A write, sync, rename or other change in a node's data directory. hermes can crash the node exactly before it, also during recovery, which a timer rarely achieves.
+hermes fuzz --target etcd --nemesis steps
+
 divergent, divergence
 An anomaly in which replicas hold different values for a key after all faults are healed, or for 10 s after an episode. It is reported even if no client observed the difference. The evidence lists the value and timestamp on each node.
 ✘ invalid   key 3: the replicas differ after all faults were healed
 
 duplicate
-An anomaly in which an element of a set, queue or log appears more often than it was added. If a queue promises only at-least-once delivery, check its history with --allow-duplicates.
+An anomaly in which an element of a set, queue or log appears more often than it was added. If a queue guarantees only at-least-once delivery, check its history with --allow-duplicates.
 enqueue 7 → ok     dequeue → 7     dequeue → 7   ✘
 
 edge, edges, dependency, cycle, ww, wr, rw, serial order
@@ -163,6 +175,10 @@ evidence, witness, linearization, second checker
 The data that lets you confirm a verdict without trusting the checker. For a valid history, it is an order of all operations (a linearization). For an invalid history, it is a small set of operations that no order explains. An independent verifier, the second checker, checks the evidence before it is printed.
 checker      14 ms, zones 10 keys; linearization found and verified
 
+experiment, experiments
+One short test of an application on a fresh key, which disturbs one step of one call with a race, a crash, a reset or a stall.
+6.0 s  2 of 5 experiments, waiting for keys to settle
+
 fail
 The outcome of an operation that definitely did not take effect. It is recorded only if the response proves this, for example when a replica rejects a request before replicating it. In any other case, the outcome is info.
 {"process":3,"type":"fail","f":"write","key":1,"value":9,"error":"NOTMEMBER …"}
@@ -170,6 +186,10 @@ The outcome of an operation that definitely did not take effect. It is recorded 
 fault-not-applied
 A reason for an unknown verdict: a requested kind of fault never took effect, or none of the planned partitions, kills and pauses did. Try a longer run or another seed, or pass --allow-missing-faults to accept the run.
 hermes fuzz --nemesis partition --time-limit 60
+
+final partitions, final partition, majority reads
+The partitions after the final reads, each of which cuts off another minority while the other nodes read every key again. They reveal a replica that has diverged, which reads from one leader would miss.
+hermes fuzz --protocol raft --verbose
 
 frontier, widest
 A linearizability search that scans the history and keeps every state that is still possible. It is used when no faster algorithm applies, and its cost grows with the number of concurrent operations. With --verbose, the summary shows the widest point of the search.
@@ -214,11 +234,15 @@ An operation that writes a new value and returns the previous one. If all writte
 getset 7 → 4     getset 9 → 7     getset 5 → 7   ✘ 7 was replaced twice
 
 greedy
-The search that first tries a custom model. It finds an order for most valid histories in a few steps per operation, and leaves the others to the frontier search.
+The search that first tries a custom model. It finds an order for most valid histories in a few iterations per operation, and leaves the others to the frontier search.
 checker      310 ms, greedy 5000 keys
 
-handover, handovers
-A partition that lasts only until the connected majority has served an update and a read. The next one then cuts off other nodes, without healing the network in between. A run begins with handovers, because most replication bugs need several changes of leader while the logs differ. Episodes of random faults follow them.
+guarantee, guarantees, mode, modes, promises
+A mode is a configuration of a system and its client, and its guarantees are the checks that it must pass, such as linearizability. A target lists them in the member "promises" of each mode, and --expect replaces them with your own.
+hermes fuzz --target etcd --mode serializable --expect linearizable
+
+handover, handovers, scripted handover, scripted handovers
+A partition that lasts only until the connected majority has served an update and a read. The next one then cuts off other nodes, without healing the network in between. A run begins with handovers, because most replication bugs need several changes of leader while the logs differ. Scripted handovers also interrupt elections. Episodes of random faults follow them.
 handovers    9 to a new majority that then served an update and a read
 
 heal
@@ -234,6 +258,10 @@ http
 The HTTP client in the actions of a test file. Its methods get, post, put, patch and delete take a path, a body and headers, and resolve with the body of a 2xx response. The method request also gives the status and headers. Any other status throws.
 const { headers, body } = await http.request('GET', '/pages/' + key)
 await http.put('/pages/' + key, body, { 'If-Match': headers.etag })
+
+hunt, hunts
+A search for bugs within a time budget, which varies the workload, the server settings and the faults. It groups the failures by signature, and reduces them to recipes.
+hermes hunt --target etcd --for 10m
 
 incarnation
 A number that increases each time a node starts. A node's identity consists of its ID and its incarnation, so peers can drop messages from before a restart. This keeps a restarted replica, which has lost its memory, from being treated as an up-to-date member.
@@ -273,7 +301,7 @@ A condition that a protocol's replicas must always satisfy, such as "a node that
 hermes fuzz --runtime sim --bug read-while-invalid
 
 invariant-violation
-An anomaly in which an invariant of a SQL workload returned rows. The summary shows the rows, the transactions behind them and, if the search finds one, the shortest schedule that reproduces it.
+An anomaly in which an invariant of a SQL workload returned rows. The summary shows the rows, the transactions behind them and, if the search finds one, the shortest interleaving that reproduces it.
 hermes fuzz --target postgres --workload booking.sql --mode read-committed
 
 kafka, inconsistent-offsets, lost-write, unseen, precommitted-read, poll-skip, nonmonotonic-poll, nonmonotonic-send, int-poll-skip, int-nonmonotonic-poll, int-nonmonotonic-send
@@ -283,10 +311,6 @@ hermes check --checker kafka history.edn
 kill
 A fault that terminates processes with SIGKILL and later restarts them. A killed node loses its memory but keeps its disk. A Hermes replica then rejoins with a new incarnation and copies the data from its peers.
 hermes fuzz --nemesis kill:one
-
-knob, knobs
-A setting of a system that changes how often rare code runs, such as a snapshot interval or an election timeout, but not what the system promises. Targets declare their knobs, and hermes fuzz and hermes hunt draw them from the seed, unless you pass --no-knobs.
---arg=--snapshot-count=1
 
 Kubernetes, k8s
 hermes applies your manifests to a new namespace, injects faults into the pods and deletes the namespace afterwards. With --selector, it tests running pods instead. The cluster needs the image that hermes agent-image builds, and --context is always required. docs/guides/kubernetes.md has the details.
@@ -333,13 +357,17 @@ A fault that drops a percentage of the packets between nodes. TCP retransmits th
 hermes fuzz --runtime netns --nemesis loss
 
 lost, reset
-A reason for an unknown verdict: all members were down at the same time, and none had the data on disk. The replicas then reject every operation with LOST instead of serving an empty store. The command hermes cluster reset accepts the loss and starts again with no data. As an anomaly of a set, queue or log, lost means that an acknowledged element has disappeared. In the run of a test file, a reset is a schedule or a trap that breaks a connection.
+A reason for an unknown verdict: all members were down at the same time, and none had the data on disk. The replicas then reject every operation with LOST instead of serving an empty store. The command hermes cluster reset accepts the loss and starts again with no data. As an anomaly of a set, queue or log, lost means that an acknowledged element has disappeared. In the run of a test file, a reset is an experiment or a triggered fault that breaks a connection.
 hermes fuzz --nodes 3 --nemesis kill:all --option durable=false
 
 lost-update, lost update
 An anomaly in which two transactions read the same version of a key and both write to it, so that one overwrites the other without seeing it. Snapshot isolation, repeatable read and all stronger models forbid it.
 T1: read x → 4, write x 5
 T2: read x → 4, write x 6   ✘
+
+maintenance operation, maintenance operations
+An administrative task that a target declares, such as a compaction or a checkpoint, which must not affect the data. It reaches rare code, and faults can interrupt it.
+hermes fuzz --target etcd --nemesis kill,maintenance
 
 masked, mask, masking, normalization
 Before hermes compares the states of two keys, it normalizes them: it renames the key and the ids, sorts lists, and masks times and generated values. A masked value is compared only if all serial runs agree on it, so a bug in such a value can be missed. A pass lists the masked paths. Secrets are masked in another sense: the output and the stored files show *** in their place.
@@ -419,10 +447,6 @@ NOTMEMBER
 The error of a node of the built-in store that is not a member of the cluster at the moment, for example because a partition has cut it off. The operation had no effect, so the error is no anomaly. The node rejoins when it can reach the others.
 hermes fuzz --nemesis partition
 
-obligation, obligations
-Something that a run must show in order to pass, for example that each kind of fault took effect or that the application recovered. An unmet obligation makes the verdict unknown if you asked for it, and the pass weak if it was a default. The summary says what to change.
-hermes fuzz --nemesis partition --allow-missing-faults
-
 observation, observations, observe
 One reading of a key's state by the observe function of a test file, together with the calls on that key. hermes observes a key once it is retired and no call on it is in flight, again at doubling intervals, and after the last fault.
 observe: ({ http, key }) => http.get('/orders/' + key)
@@ -473,9 +497,21 @@ A predicate read selects the rows that match a condition. A phantom is a matchin
 T1: select room 4 → none, insert room 4
 T2: select room 4 → none, insert room 4   ✘ neither transaction can be first
 
+plan
+The seed, the options and the schedule of a run, which it stores as plan.json. In the simulator, a plan repeats exactly. On real nodes, the timing differs from run to run.
+hermes fuzz --print-plan
+
 power, power loss
 A fault that kills nodes and discards the data that they had not synced. Unlike a kill, it reveals a missing fsync. In JSON output, the unrelated field "power" holds the result of the self-check.
 hermes fuzz --target etcd --nemesis power:all
+
+preflight
+The first phase in the run of a test file. It calls each action once without faults, so that a mistake in the test is not reported as a bug of the application.
+hermes fuzz app.hermes.ts
+
+preset, presets, classic, combined, fitted, sweep
+A word in --nemesis that gives a run with only episodes. The preset classic has the usual episodes, and sweep uses every tolerated shape in turn, without overlap. The preset fitted repeats a few shapes in overlapping sequences, and combined gives one node several faults in a row.
+hermes fuzz --nemesis sweep,kill,partition
 
 process
 In a history, a logical client that performs one operation at a time. After an indeterminate operation, the client continues under a new process number, because the old operation may still be running. The word also names the runtime that runs nodes as plain processes on loopback.
@@ -489,8 +525,12 @@ protocol, protocols, built-in store, store
 The built-in store is the key-value store that hermes tests unless you name another system. It accepts Redis clients, and replicates its data with the protocol that --protocol selects.
 hermes fuzz --protocol raft
 
+purge, purges, sweeps
+In the Hermes protocol, a view change that keeps all members and frees the records of deleted keys. It increments the epoch, and writes wait briefly for it. The field "sweeps" of INFO counts the purges.
+redis-cli -p 7101 info | grep sweeps
+
 race
-A schedule that holds one call of an application at a step, while a second call runs on the same key. It finds the bugs in which a call acts on data that has changed since it was read.
+An experiment that holds one call of an application at a step, while a second call runs on the same key. It finds the bugs in which a call acts on data that has changed since it was read.
 ! A  is held before this reaches redis: SET KEY 805500005
 
 read-committed, read-uncommitted, monotonic-view, monotonic-atomic-view, monotonic-snapshot-read, cursor-stability, consistent-view, forward-consistent-view, read-atomic
@@ -501,8 +541,8 @@ read-committed-biswas, read-atomic-biswas, causal-biswas
 Read committed, read atomic and causal consistency as defined by Biswas and Enea, and as checked by dbcop, Plume and AWDIT. They respect the order of each client's transactions, so they are stronger than Elle's read-committed, read-atomic and causal-cerone.
 hermes check txns.json --expect causal-biswas
 
-recipe, recipes, control
-A few faults, a workload and the server settings that repeat a failure of a real cluster with new seeds. hermes hunt and hermes shrink find recipes. A control is a recipe without one ingredient, which is called needed if the control fails significantly less often.
+recipe, recipes, control, factor
+A few faults, a workload and the server settings that repeat a failure of a real cluster with new seeds. hermes hunt and hermes shrink find recipes. A control is a recipe without one factor, such as a fault or a setting, which is called needed if the control fails significantly less often.
 hermes replay histories/latest/recipe-1 --tries 10
 
 recorder
@@ -525,6 +565,10 @@ replayed write
 In the Hermes protocol, a replica that waits too long for a write to be validated resends it as if it were the coordinator. This finishes writes whose coordinator has failed. A replay keeps the original timestamp, because a new one could resurrect an overwritten value.
 n3: k3 has been Invalid for 20 ms → INV k3 = 9, ts 4.1 (replay)
 
+requirement, requirements
+Something that a run must show in order to pass, for example that each kind of fault took effect or that the application recovered. An unmet requirement makes the verdict unknown if you asked for it, and the pass weak if it was a default. The summary says what to change.
+hermes fuzz --nemesis partition --allow-missing-faults
+
 RESP
 The Redis client protocol, whose versions 2 and 3 the built-in store supports. redis-cli, redis-benchmark and Redis libraries connect without changes, and can use the common commands on strings and collections. Key expiry, scripts and transactions are not supported. Replicas use a separate binary protocol to communicate with each other.
 redis-cli -p 7101 set greeting hello
@@ -541,8 +585,8 @@ rollout
 A fault that replaces all pods of a Kubernetes workload, as kubectl rollout restart does. The servers shut down gracefully, and the system is meant to stay available throughout.
 faults  4 of 4 took effect: delete, rollout
 
-round, rounds
-One part of a hunt, in which one or more workloads run under one schedule of faults. Each workload of a round is a run with its own history and verdict. In a benchmark, a round is instead one measurement of every store, and --rounds sets their number.
+round, rounds, large-value round
+One part of a hunt, in which one or more workloads run under one schedule of faults. Each workload of a round is a run with its own history and verdict. A large-value round writes up to 300 MB to a new cluster. In a benchmark, a round is instead one measurement of every store, and --rounds sets their number.
 hermes hunt --target etcd --for 10m --verbose
 
 runtime, runtimes, sim, docker
@@ -550,8 +594,8 @@ The environment in which the nodes run: plain processes (process), network names
 hermes fuzz --runtime process
 
 schedule, schedules
-This term has two meanings. The schedule of the nemesis is the list of a run's faults with their times, which the seed determines. The command hermes help faults lists the schedules that --nemesis can select. A schedule of an application is one short experiment on a fresh key, which disturbs one step of one call with a race, a crash, a reset or a stall. The progress line of a test file counts the second kind.
-6.0 s  2 of 5 schedules, waiting for keys to settle
+The list of a run's faults with their times, which the seed determines. The command hermes help faults lists the schedules that --nemesis can select.
+hermes fuzz --print-plan
 
 seed
 The number that determines every random choice in a run, including its operations, keys and fault schedule. A simulated run repeats exactly with the same seed. On real processes the timing varies, so a rare failure may take several attempts to reproduce.
@@ -564,6 +608,10 @@ self-check   40 of 40 artificial violations were detected
 serial run, serial runs, comparison
 A serial run makes some calls of a test file one after the other, on a fresh key and without faults. The comparison uses serial runs as the specification: two concurrent calls must end as in one of their two orders, and an interrupted call as if it had run completely or not at all.
 compared     1 of 1 pair and 1 interrupted action with 10 serial runs
+
+server setting, server settings, knobs
+A setting of a system that changes how often rare code runs, such as a snapshot interval or an election timeout, but not what the system guarantees. A target declares such settings in its member "knobs", and hermes fuzz and hermes hunt draw them from the seed, unless you pass --no-knobs.
+--arg=--snapshot-count=1
 
 serving, served, not-served
 A node is serving when it accepts client requests. A Hermes replica must be a member, hold a lease and have all the data to do so. If a key still cannot be read on some node after all faults are healed, the verdict is unknown (not-served).
@@ -582,7 +630,7 @@ The time that an application may take to finish its background work or to recove
 settle: '90s'
 
 shape, one, minority, majority, rolling, leader, halves
-The variant of a fault, written after its kind. A shape usually selects the affected nodes: one, a minority, a majority, the leader, or each node in turn (rolling). For a partition, it selects the links to cut. If you omit the shape, the run draws from those that the system tolerates. The shape of an application's request is the request without its parameters, such as GET ?.
+The variant of a fault, written after its kind. A shape usually selects the affected nodes: one, a minority, a majority, the leader, or each node in turn (rolling). For a partition, it selects the links to cut. If you omit the shape, the run draws from those that the system tolerates.
 hermes fuzz --nemesis partition:halves,kill:one
 
 shard, shards
@@ -611,16 +659,15 @@ Forms of a nonlinearizable history. A stale read misses a write that completed b
 write 9 → ok     read → 4   ✘ stale read     read → 9
 
 stall
-The longest time for which updates were waiting and none succeeded on any node, with the fault that coincides with it best. Reads and mismatches do not end a stall, because a node may serve them while it cannot replicate. It does not affect the verdict. In the run of a test file, a stall is instead a schedule that holds a commit for a few seconds.
+The longest time for which updates were waiting and none succeeded on any node, with the fault that coincides with it best. Reads and mismatches do not end a stall, because a node may serve them while it cannot replicate. It does not affect the verdict. In the run of a test file, a stall is instead an experiment that holds a commit for a few seconds.
 stall        no update succeeded for 612 ms, during kill one n2
 
 stats, availability
 A checker that counts the successful, failed and indeterminate operations of each type. If one type never succeeded, it was not tested, and the verdict is unknown. The availability checker reports the success rate and the longest outage, but never fails a run.
 hermes check --checker stats,availability
 
-step, steps, disk step
-A point at which --nemesis steps injects a fault. A database's step is a write, sync, rename or other change in a node's data directory, and the node is crashed exactly before it, also during recovery. An application's step is one request to a dependency, with its reply. The schedules and traps of a test file disturb each of those in turn.
-hermes fuzz --target etcd --nemesis steps
+step, steps
+One request of an application to a dependency, with its reply. The experiments and the triggered faults of a test file disturb each step in turn, and --nemesis steps runs only those.
 hermes fuzz orders.hermes.ts --nemesis steps
 
 strict-serializable, strong-serializable, serializable
@@ -643,11 +690,6 @@ suspect, suspects
 A possible failure that is not confirmed. In the run of a test file, it is a key that has stopped changing while an eventually assertion is false. It becomes a violation if that lasts for the settling time. In a hunt, it is a run whose system stopped responding, did not recover, or had a crash that a fault may explain.
 ? suspect: "every job runs" is false for key 7, whose state has stopped changing
 
-sweep, sweeps
-This term has two meanings. In --nemesis, sweep is a preset whose episodes inject every shape of fault that the system promises to tolerate, in turn and without overlap. In the Hermes protocol, a sweep is a view change that keeps all members and frees the records of deleted keys. It increments the epoch, and writes wait briefly for it.
-hermes fuzz --nemesis sweep
-redis-cli -p 7101 info | grep sweeps
-
 target, system, systems
 The system under test, which is the built-in store, a third-party database or your own server. The command hermes targets lists the databases that hermes can start by itself. For your own, give a Compose file (hermes help compose), manifests (hermes help kubernetes) or a target file. A target file defines how to start a node, how to detect that it is ready, and how to perform an operation.
 hermes fuzz --target ./examples/counter/target.ts
@@ -660,9 +702,13 @@ timestamp, ts
 In the Hermes protocol, a version number and a node ID, compared in that order. Each update gets a higher timestamp than any that its coordinator has seen for the key, so all replicas agree on the order of updates. Writes add two to the version and RMWs add one, so a write wins against a concurrent RMW.
 4.1 < 4.2 < 5.1
 
-trap, traps
-A fault that waits for the next request of a given shape, under the ordinary load of a test file. It then resets the connection or kills the service. Traps reach the steps that belong to no single call, such as BEGIN or the work of a scheduler. Repeated resets also expose a connection pool that leaks.
-trap         a reset before "api → db BEGIN"
+trial, trials
+A run on a new cluster that tests whether a plan or a recipe shows a given failure. hermes hunt and hermes shrink use trials to reduce a failure.
+hermes replay histories/latest/recipe-1 --tries 10
+
+triggered fault, triggered faults, triggers, timed fault, timed faults, fingerprint
+A fault that waits for the next request with a given fingerprint, which is the request without its parameters, under the ordinary load of a test file. It then resets the connection or kills the service. Such faults reach the steps that belong to no single call, such as BEGIN or the work of a scheduler. A timed fault, in contrast, follows the schedule and affects a whole service.
+trigger      a reset before "api → db BEGIN"
 
 unfinished
 The reason of an unknown verdict on a run that has no results, because it was killed or is still running. Its history can show an anomaly, but it lacks the final reads that a pass needs, so repeat the run.
@@ -681,7 +727,7 @@ The operations of a run that changed data. An update contended if another client
   updates      106 succeeded, of which 50 contended with another for a key
 
 upgrade, rolling upgrade
-A fault that shuts one node down gracefully and starts it on its data with another build. With --upgrade-to, hermes upgrades every node in turn under load, and injects the other faults between the steps.
+A fault that shuts one node down gracefully and starts it on its data with another build. With --upgrade-to, hermes upgrades every node in turn under load, and injects the other faults between those upgrades.
 hermes fuzz --target redis --upgrade-to ./src/redis-server
 
 VAL, validate, validation

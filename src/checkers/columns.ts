@@ -1,9 +1,9 @@
 /**
  * Stores one key's operations as a struct of arrays, with READ, WRITE and CAS over dense value IDs.
  *
- * This is the only place where history operations are translated for the register checkers. Failed operations are
- * dropped, unless they report the value that they found, in which case they become a READ. Reads without a result are
- * dropped. docs/reference/histories.md specifies the operations.
+ * This module translates history operations for the register checkers, and `split-columns.ts` repeats the common cases
+ * for columnar histories. Failed operations are dropped, unless they report the value that they found, in which case
+ * they become a READ. Reads without a result are dropped. docs/reference/histories.md specifies the operations.
  */
 import type { Value } from '../base/operation.ts';
 import { type Call, NEVER, isIndeterminate } from './calls.ts';

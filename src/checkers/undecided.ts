@@ -14,7 +14,7 @@ export interface Undecided {
 }
 
 /**
- * Describes a linearizability search that reached its step or memory limit at the completion of `invoke`, while `width`
+ * Describes a linearizability search that reached its iteration or memory limit at the completion of `invoke`, while `width`
  * operations were concurrent.
  */
 export function limitReached(
@@ -22,7 +22,7 @@ export function limitReached(
   invoke: { readonly f: string; readonly index: number },
   { reason, width }: { readonly reason: 'budget' | 'memory'; readonly width: number },
 ): Undecided {
-  const limit = reason === 'budget' ? 'step' : 'memory';
+  const limit = reason === 'budget' ? 'iteration' : 'memory';
   const why = `${capitalize(keyName(key))}: the search reached its ${limit} limit at the completion of the ${invoke.f} at event ${invoke.index}, with ${plural(width, 'concurrent operation')}.`;
   return { key, reason, why, detail: { event: invoke.index, width } };
 }

@@ -134,9 +134,15 @@ test('explains the terms of a transactional anomaly', () => {
   expect(unexplained(output)).toEqual([]);
 });
 
-test.each(['chain', 'phantom', 'recorder', 'trap', 'masked', 'relay', 'obligation', 'serial run'])(
-  '%s',
-  (word) => {
-    expect(wordOf(word)).toBeDefined();
-  },
-);
+test.each([
+  'chain',
+  'phantom',
+  'recorder',
+  'triggered fault',
+  'masked',
+  'relay',
+  'requirement',
+  'serial run',
+])('%s', (word) => {
+  expect(wordOf(word)).toBeDefined();
+});

@@ -38,7 +38,7 @@ export function matchesStep(wanted: StepTrigger['step'], step: string): boolean 
 
 /** Formats a trigger, such as `before the sync of wal/*.wal`. */
 export function formatStepTrigger({ step, sameFile }: StepTrigger): string {
-  if (sameFile) return `before the next ${step ?? 'step'} of that file`;
-  if (step === undefined) return 'before a disk step';
+  if (sameFile) return `before the next ${step ?? 'operation'} of that file`;
+  if (step === undefined) return 'before a disk operation';
   return step === ANY_SYNC ? 'before a sync' : `before the ${step}`;
 }

@@ -134,7 +134,7 @@ function formatParams(params: Fault['params']): string {
     distribution: (x) => (x === 0 ? '' : parseDistribution(x)),
     survivors: () => '',
     trapped: () => '',
-    defaults: (x) => (x === 1 ? '(restart without the knobs)' : ''),
+    defaults: (x) => (x === 1 ? '(restart with the default settings)' : ''),
     watchMs: () => '',
     gapMs: (x) => `with gaps of ${x} ms`,
     leaderLast: () => '(leader last)',

@@ -29,8 +29,8 @@ export function listStepLines(coverage: StepCoverage | undefined, verbose = fals
         ];
   return [
     [
-      'disk steps',
-      `a node was crashed at ${running} distinct file operations ${PHASE_NAMES.running}, and at ${recovery} ${PHASE_NAMES.recovery}`,
+      'crash points',
+      `a node was crashed at ${running} distinct disk operations ${PHASE_NAMES.running}, and at ${recovery} ${PHASE_NAMES.recovery}`,
     ],
     ...labelRows('not crashed', rows),
   ];

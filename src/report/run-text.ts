@@ -241,7 +241,7 @@ export function describePowerLoss({
   const outageEndMs = isOutage && stall ? stall.startMs + stall.lengthMs : Infinity;
   const isEarlier = (loss?.startMs ?? Infinity) < (onlineViolation?.atMs ?? outageEndMs);
   if (valid === true || known !== undefined || protocol !== '' || !isEarlier) return undefined;
-  return `one occurred at ${duration(loss?.startMs ?? 0)}. If ${system} does not promise to survive it, add unable: { power: 'not promised' } to the target.`;
+  return `one occurred at ${duration(loss?.startMs ?? 0)}. If ${system} need not survive it, add unable: { power: 'not guaranteed' } to the target.`;
 }
 
 export function describeEpisodes({ episodes }: Results): string | undefined {
@@ -439,7 +439,7 @@ function detailLines(results: Results): Line[] {
     ['races', describeRaces(results)],
     ['handovers', describeHandovers(results)],
     ['episodes', describeEpisodes(results)],
-    ['final tour', describeFinalTour(results)],
+    ['majorities', describeFinalTour(results)],
     ...listStepLines(results.diskSteps, true),
     ...listMaintenanceLines(results),
     ['longest', describeLongestFaults(results)],

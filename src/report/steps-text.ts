@@ -24,7 +24,7 @@ export function tracesCalls(anomaly: Anomaly): boolean {
 export function stepsSection(anomaly: Anomaly): string[] {
   const lines = traceLines(anomaly);
   if (lines.length === 0) return [];
-  const last = findTrace(anomaly)?.traps === undefined ? 'schedule' : 'trap';
+  const last = findTrace(anomaly)?.traps === undefined ? 'experiment' : 'triggered fault';
   const heading =
     anomaly.key === undefined ? `This was the last ${last}:` : 'These steps concerned the key:';
   return ['', `  ${heading}`, ...lines, ...replayLines(anomaly)];

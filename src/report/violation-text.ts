@@ -44,7 +44,7 @@ export function violationLines({ type, why, detail = {} }: Anomaly): string[] {
     schedule === undefined
       ? typeof schedulesTried === 'number' &&
         schedulesTried > 0 && [
-          `None of ${plural(schedulesTried, 'schedule')} of up to three of them reproduced it. A schedule switches sessions only between statements, so the race may lie inside one statement or routine. It may also need more transactions${afterFault === false ? '' : ', or a fault'}.`,
+          `None of ${plural(schedulesTried, 'interleaving')} of up to three of them reproduced it. An interleaving switches sessions only between statements, so the race may lie inside one statement or routine. It may also need more transactions${afterFault === false ? '' : ', or a fault'}.`,
           [],
         ]
       : [

@@ -57,7 +57,7 @@ export async function concludeRun(
     ? [...new Set(history.events.map(({ error }) => error)), logTails(directory.nodes, Infinity)]
     : undefined;
   // Shrinking runs many stored plans, and needs only their verdicts.
-  const explained = await attempts.try('searching for a schedule', async () =>
+  const explained = await attempts.try('searching for an interleaving', async () =>
     options.plan === undefined
       ? opened?.extensions.find((each) => each.explain)?.explain?.(history, options.interrupt)
       : undefined,

@@ -58,7 +58,7 @@ export async function fuzzRun(
 /** The new cluster gets its own directory if possible, so that the logs of the trial remain. */
 async function startAgain(run: StartedRun, setup: TestSetup): Promise<FuzzResult> {
   const { plan, directory, options, observer } = run;
-  observer.onPhase?.('starting again with the knobs', setup.context.defaultsProblem);
+  observer.onPhase?.('starting again with the settings of the seed', setup.context.defaultsProblem);
   if (options.directory === undefined) await redactLogs(directory.nodes);
   else truncateLogs(directory.nodes);
   return fuzzRun(setup, plan.seed, options, observer);

@@ -13,7 +13,7 @@ import { describePanic } from './run/logs/panics.ts';
 import { findPanics, selectPanicPatterns } from './run/logs/run-logs.ts';
 import type { TestSetup } from './setup/test-setup.ts';
 
-const NAME = 'the knobs of the seed';
+const NAME = 'the server settings of the seed';
 
 /** Returns the setup for another start, whose pass is weak, or the error with which the run must end. */
 export async function findKnobFallback(

@@ -44,7 +44,7 @@ function keepKnobs(failure: string | Exit, { setup, directory }: StartedRun): Te
   const cause = hasExited
     ? `${failure.node} exited with ${formatStatus(failure)}${quoteError(failure)}`
     : failure;
-  const problem = redact(`in a trial restart without the knobs, ${cause}`);
+  const problem = redact(`in a trial restart with the default settings, ${cause}`);
   const context = { ...setup.context, defaultsProblem: problem };
   if (!hasExited || getEffect('knobs', failure) !== 'crash') return { ...setup, context };
   const crash: Obligation = {

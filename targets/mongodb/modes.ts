@@ -36,7 +36,7 @@ export const MODES: readonly Mode[] = [
     promises: SINGLE_SERVER,
     about: "local reads from the primary and majority writes (MongoDB's defaults)",
     caveat:
-      'MongoDB promises neither linearizability nor snapshot isolation for read concern "local": ' +
+      'MongoDB guarantees neither linearizability nor snapshot isolation for read concern "local": ' +
       'around a failover, a read may be stale or return a write that is later rolled back.',
   },
   {
@@ -44,7 +44,7 @@ export const MODES: readonly Mode[] = [
     promises: SINGLE_SERVER,
     about: 'like local, but a write is acknowledged once the primary has it',
     caveat:
-      'MongoDB promises neither linearizability nor snapshot isolation for write concern w: 1: ' +
+      'MongoDB guarantees neither linearizability nor snapshot isolation for write concern w: 1: ' +
       'a crash or failover may roll back acknowledged writes, and reads may be stale.',
   },
 ];

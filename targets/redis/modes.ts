@@ -12,7 +12,7 @@ const faultCaveats = {
   ...onlyAcknowledgedWrites('Redis'),
 };
 const workloadCaveats = {
-  lock: 'The lock workload checks mutual exclusion, which Redis does not promise: keys expire by the wall clock, so a clock jump can release a lock that is still in use, and a failover can lose it.',
+  lock: 'The lock workload checks mutual exclusion, which Redis does not guarantee: keys expire by the wall clock, so a clock jump can release a lock that is still in use, and a failover can lose it.',
 };
 export const MODES: readonly Mode[] = [
   {

@@ -32,6 +32,6 @@ export function underFaults(faults: readonly string[], caveat: string): Record<s
 /** Returns the `faultCaveats` of a system that serves its log after a kill without syncing it first. */
 export function onlyAcknowledgedWrites(system: string): Record<string, string> {
   return {
-    'kill+power': `${system} promises to keep only the writes that it has acknowledged. After a kill it may serve another one, which a power loss then discards.`,
+    'kill+power': `${system} guarantees durability only for the writes that it has acknowledged. After a kill it may serve another one, which a power loss then discards.`,
   };
 }

@@ -21,7 +21,7 @@ const MODE: Mode = {
   promises: ['linearizable'],
   about: 'the default check for an HTTP store; --expect changes it',
   caveat:
-    'hermes cannot know what this store promises, and assumes linearizability; --expect selects another check.',
+    'hermes cannot know what this store guarantees, and assumes linearizability; --expect selects another check.',
 };
 
 export default async function http(settings: UrlSettings): Promise<Target> {

@@ -36,7 +36,7 @@ const MODES: readonly Mode[] = [
     documented: { 'monotonic-reads': 'not documented' },
     about: "reads go to the client's own server, which may lag",
     caveat:
-      'Redis does not promise monotonic reads; hermes expects them because each client reads from one server. A failover or a restart may undo writes that were acknowledged or read.',
+      'Redis does not guarantee monotonic reads; hermes expects them because each client reads from one server. A failover or a restart may undo writes that were acknowledged or read.',
   },
 ];
 

@@ -27,7 +27,7 @@ const MODE: Mode = {
     'list-after-write': `[A new object appears in the next listing](${MANUAL})`,
   },
   caveat:
-    'hermes checks what Amazon S3 promises, and a compatible store may promise less; --expect selects another check.',
+    'hermes checks what Amazon S3 guarantees, and a compatible store may guarantee less; --expect selects another check.',
 };
 
 const OPERATIONS = ['read', 'write', 'cas', 'delete', 'insert', 'list'];

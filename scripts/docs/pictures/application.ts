@@ -9,9 +9,9 @@ const PHASE_GAP = 16;
 /** The blue phases act through the relay, and the amber one acts on the services. */
 const PHASES: readonly (readonly [name: string, colour: string, ...lines: string[]])[] = [
   ['Preflight', '', 'of each action', 'alone'],
-  ['Comparison', 'blue', 'of schedules with', 'serial runs'],
-  ['Schedules', 'blue', 'checked by', 'your assertions'],
-  ['Traps', 'blue', 'at each recurring', 'request'],
+  ['Comparison', 'blue', 'of experiments', 'with serial runs'],
+  ['Experiments', 'blue', 'checked by', 'your assertions'],
+  ['Triggers', 'blue', 'of faults at each', 'recurring request'],
   ['Timed faults', 'amber', 'of whole', 'services'],
   ['Final checks', '', 'of all keys and', 'of the recovery'],
 ];
@@ -55,7 +55,7 @@ function drawFaults(): string[] {
   ];
   return [
     ...drawSource(245, 'amber', 'Timed faults', ['pause and kill']),
-    ...drawSource(475, 'blue', 'Schedules, traps', [
+    ...drawSource(475, 'blue', 'Experiments, triggers', [
       'hold a step, reset it,',
       'or kill its sender',
     ]),

@@ -50,7 +50,7 @@ export function describeSources(job: CheckJob, { verdict, reading }: CheckResult
     );
   if (models === undefined && reading !== undefined && consistency.refuted.includes(DEFAULT_MODEL))
     notes.push(
-      `${DEFAULT_MODEL} is only the default; use --expect MODEL if the system promises a weaker one`,
+      `${DEFAULT_MODEL} is only the default; use --expect MODEL if the system guarantees only a weaker one`,
     );
   return notes;
 }

@@ -370,7 +370,7 @@ export function checkedAs(model: string): string[] {
 
 /** Explains why a model was neither proved nor refuted. */
 export function explainUnproved(model: string): string {
-  if (isDecidable(model)) return 'the search reached its step limit, which --steps raises';
+  if (isDecidable(model)) return 'the search reached its iteration limit, which --steps raises';
   const weaker = checkedAs(model);
   const proof = 'hermes can prove this model only through a stronger one';
   return weaker.length === 0 ? proof : `${proof}, and checked it only as ${weaker.join(', ')}`;

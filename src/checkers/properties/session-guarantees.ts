@@ -139,7 +139,7 @@ function checkSessions(
     ],
     figures: metrics,
     ...(pass.gaveUp && {
-      inapplicable: `the causal dependencies between sessions would take more than ${WORK_MAX} steps to check.`,
+      inapplicable: `the causal dependencies between sessions would take more than ${WORK_MAX} iterations to check.`,
     }),
   };
 }

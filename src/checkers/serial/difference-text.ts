@@ -42,7 +42,7 @@ function formatGroup(group: readonly Difference[]): string[] {
 
 export function describeGroup(group: readonly Difference[]): string {
   const statement = truncate(group[0]?.statement ?? '', MAX_STATEMENT_LENGTH);
-  return `The next ${group.length} each have a failing schedule at ${statement}`;
+  return `The next ${group.length} each have a failing experiment at ${statement}`;
 }
 
 export function formatEvidence(difference: Difference): string[] {

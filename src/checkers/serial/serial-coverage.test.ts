@@ -30,7 +30,7 @@ test('each gap is an unmet obligation with a remedy', () => {
     'c, d, e, f and g could not be compared, because this',
     'h could not be compared, because that',
     'the run did not try b + b, j, k, l and 2 more',
-    'the run did not complete 2 schedules of interrupted a',
+    'the run did not complete 2 experiments of interrupted a',
     'r succeeded in no serial run',
     'the calls change state.x, which is masked',
     'observe is blind to the writes of p',

@@ -140,7 +140,7 @@ export function listUnmet(
       remedy: moreTime,
     },
     omitted.length > 0 && {
-      problem: `the run did not complete ${plural(omitted.length, 'schedule')} of ${abbreviate([...new Set(omitted)])}`,
+      problem: `the run did not complete ${plural(omitted.length, 'experiment')} of ${abbreviate([...new Set(omitted)])}`,
       remedy: moreTime,
     },
     end === undefined && { problem: 'the comparison was stopped', remedy: 'let the run finish' },

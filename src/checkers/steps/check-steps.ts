@@ -16,7 +16,7 @@ export function withSteps(verdict: Verdict, history: History): Verdict {
     isReplayed || Object.values(coverage?.schedules ?? {}).some(({ covered }) => covered > 0);
   if (verdict.valid !== true || coverage?.isAlone !== true || isCovered) return verdict;
   const { checker, operations, keys } = verdict;
-  const why = `No schedule reached its step and ended normally: ${coverage.gaps.join('; ') || 'the run ended first'}.`;
+  const why = `No experiment reached its step and ended normally: ${coverage.gaps.join('; ') || 'the run ended first'}.`;
   return { checker, operations, keys, valid: 'unknown', reason: 'nothing-to-check', why };
 }
 

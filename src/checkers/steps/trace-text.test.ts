@@ -85,7 +85,11 @@ test('the brief coverage keeps only the gaps that the user can close', () => {
     schedules: {},
     dependencies: [],
     isAlone: false,
-    gaps: ['1,200 optional schedules', '1 more sequence of calls', 'the connections that use TLS'],
+    gaps: [
+      '1,200 optional experiments',
+      '1 more sequence of calls',
+      'the connections that use TLS',
+    ],
     requests: { total: 2, undisturbed: ['api → db SELECT'] },
     traps: { resets: 0, kills: 0, unrepeated: 3 },
   };

@@ -20,7 +20,7 @@ const MAX_RETURN_LENGTH = 160;
 const MAX_POINT_LENGTH = 80;
 const MAX_LISTED_REQUESTS = 3;
 /** The gaps that the time limit of any run leaves. */
-const OPTIONAL_GAP = /^[\d,]+ (?:optional schedule|more sequence)/;
+const OPTIONAL_GAP = /^[\d,]+ (?:optional |more sequence)/;
 const NOUNS: Readonly<Record<ScheduleKind, [string, string]>> = {
   race: ['race', 'races'],
   reset: ['reset', 'resets'],
@@ -113,7 +113,7 @@ export function describeTrap({ kind, side, point }: Trap, times = 1): string {
 
 export function formatReplays({ replays, traps }: Trace): string[] {
   if (traps !== undefined)
-    return ['', ...traps.map((trap) => `  trap         ${describeTrap(trap)}`)];
+    return ['', ...traps.map((trap) => `  trigger      ${describeTrap(trap)}`)];
   if (replays === undefined) return [];
   const { failures, runs } = replays;
   return ['', `  replayed     ${failures} of ${plural(runs, 'time')} with the same result`];
@@ -169,7 +169,7 @@ function describeRequests(
     kills > 0 && plural(kills, ...NOUNS.kill),
   ].filter((each) => each !== false);
   return [
-    faults.length > 0 && `${joinList(faults)} by traps`,
+    faults.length > 0 && `${joinList(faults)} by triggers`,
     countsRequests &&
       total > 0 &&
       !isReplay &&

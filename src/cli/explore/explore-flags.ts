@@ -40,7 +40,7 @@ export function resolveBounds(flags: ExploreFlags, protocol: Protocol): Bounds {
   if (flags.config !== undefined && namedBounds === undefined)
     throw new UserError(
       `Unknown configuration "${flags.config}".`,
-      'The name encodes the bounds: 3-w110-r001-rem1 means 3 nodes, writes 1,1,0, read-modify-writes 0,0,1 and one removal. rst1 adds a restart, d10 a deletion, p2 two pipelines and swp1 a sweep, and tla-3x2-rmw names a TLA+ specification.',
+      'The name encodes the bounds: 3-w110-r001-rem1 means 3 nodes, writes 1,1,0, read-modify-writes 0,0,1 and one removal. rst1 adds a restart, d10 a deletion, p2 two pipelines and swp1 a purge of deleted keys, and tla-3x2-rmw names a TLA+ specification.',
     );
   const hasCounts = [flags.writes, flags.rmws, flags.reads].some((counts) => counts !== undefined);
   const base = namedBounds ?? (hasCounts ? DEFAULT_BOUNDS : defaultBounds(protocol));
@@ -162,7 +162,7 @@ export function formatBounds(bounds: Bounds): string {
     ...(hasAny(bounds.reads) ? [`reads ${formatCounts(bounds.reads)}`] : []),
     ...(hasAny(bounds.deletes) ? [`deletions ${formatCounts(bounds.deletes)}`] : []),
     ...(hasAny(bounds.pipelines) ? [`pipelines ${formatCounts(bounds.pipelines)}`] : []),
-    ...(bounds.sweeps > 0 ? [`sweeps ${bounds.sweeps}`] : []),
+    ...(bounds.sweeps > 0 ? [`purges ${bounds.sweeps}`] : []),
     ...(bounds.removals > 0 ? [`removals ${bounds.removals}`] : []),
     ...(bounds.restarts > 0 ? [`restarts ${bounds.restarts}`] : []),
     ...(bounds.bugs.length > 0 ? [`bugs ${bounds.bugs.join()}`] : []),

@@ -68,7 +68,7 @@ export async function printPlans(options: SessionOptions): Promise<Plan> {
       options.print(warningLine(warning));
     for (const line of formatSchedule(plan, plan.nodes)) options.print(`  ${line}`);
     for (const fault of plan.final.tour ?? [])
-      options.print(`  ${'final tour'.padStart(24)}  ${formatFault(fault, plan.nodes)}`);
+      options.print(`  ${'final partition'.padStart(24)}  ${formatFault(fault, plan.nodes)}`);
     if (plan.faults.length === 0) options.print('  no faults');
     return plan;
   });

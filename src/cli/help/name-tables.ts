@@ -74,14 +74,13 @@ function describeFault(name: FaultKind): NameRow {
 
 const SCHEDULES = {
   none: 'no faults',
-  all: 'a plain run with every supported kind, except those that must be named, such as power',
+  all: 'the default run with every supported kind, except those that must be named, such as power',
   swarm: 'episodes with kinds, shapes and intensities that differ for each seed',
   classic: 'only the episodes, without handovers',
-  sweep: 'episodes of each shape that the system promises to tolerate, without overlap',
+  sweep: 'episodes of each shape that the system tolerates, without overlap',
   fitted: 'overlapping episodes that repeat a few of those shapes',
   combined: 'episodes on one node, during its recovery or right after an election',
-  steps:
-    "faults at each step: a database's writes, syncs and renames, or an application's requests",
+  steps: "crashes at a database's disk operations, or faults at each step of an application",
   maintenance: "lets the other faults interrupt the target's maintenance operations",
 };
 

@@ -50,7 +50,7 @@ function parseDefinition(text: string): [name: string, value: string] {
   const [, name, value = ''] =
     /^([a-zA-Z_\u0080-\uffff][\w\u0080-\uffff]*)=(.+)$/s.exec(text) ?? [];
   if (name === undefined)
-    throw new UserError(`Invalid --define "${text}": expected NAME=VALUE, such as step=2.`);
+    throw new UserError(`Invalid --define "${text}": expected NAME=VALUE, such as amount=2.`);
   if (name === 'key')
     throw new UserError('--define cannot set :key, which hermes chooses.', 'Rename the variable.');
   return [name, value];

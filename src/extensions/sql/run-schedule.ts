@@ -31,7 +31,7 @@ export async function runSchedule(
   for (const session of order) await players[session]?.advance(waitMs);
   const deadline = performance.now() + TIMEOUT_MS;
   while (players.some(({ isDone }) => !isDone)) {
-    if (performance.now() > deadline) throw new Error('a schedule did not finish');
+    if (performance.now() > deadline) throw new Error('an interleaving did not finish');
     for (const player of players) await player.advance(waitMs);
   }
   return steps;

@@ -124,7 +124,7 @@ export class RelayRun implements RunExtension {
   }
 
   listObligations(): Obligation[] {
-    const remedy = this.obstacle && `no schedule could run, because ${this.obstacle}`;
+    const remedy = this.obstacle && `no experiment could run, because ${this.obstacle}`;
     const owed = listStepObligations(this.#plan, [...this.#connected]).map((each) => ({
       ...each,
       ...given({ remedy }),

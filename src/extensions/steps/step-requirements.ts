@@ -20,9 +20,10 @@ export interface Reach {
   readonly unlearnedActions: readonly string[];
 }
 
-const SCHEDULES = 'the essential schedules';
-const MORE_TIME = '--nemesis steps without --time-limit runs every schedule';
-const LONGER_LIMIT = 'set a longer --time-limit; the traps get a fifth of it, or 3 min without one';
+const SCHEDULES = 'the essential experiments';
+const MORE_TIME = '--nemesis steps without --time-limit runs every experiment';
+const LONGER_LIMIT =
+  'set a longer --time-limit; the triggered faults get a fifth of it, or 3 min without one';
 
 /** Returns the name that all instances of a service share. */
 export function nameGroup(service: string): string {
@@ -55,7 +56,7 @@ export function listStepObligations(plan: StepsOfPlan, connected: readonly strin
     problem:
       steps.services.kill.length > 0
         ? 'no crash between two writes was tried'
-        : 'no schedule was tried',
+        : 'no experiment was tried',
     remedy,
   };
   return [

@@ -36,8 +36,9 @@ function decideVerdict({ steps, deviations }: ReplaySummary): TraceReplay['valid
 
 /** Formats the result for the terminal. */
 export function formatTraceReplay({ valid, lives, steps, bytes, deviations }: TraceReplay): string {
-  if (steps === 0 && deviations.length === 0) return '? the trace contains no replica steps';
-  const totals = `${plural(lives, 'replica incarnation')}, ${plural(steps, 'step')}`;
+  if (steps === 0 && deviations.length === 0)
+    return '? the trace contains no transitions of replicas';
+  const totals = `${plural(lives, 'replica incarnation')}, ${plural(steps, 'transition')}`;
   if (deviations.length === 0)
     return `✔ ${totals}: replaying the recorded inputs reproduced the recorded effects exactly (${count(bytes)} bytes)`;
   const revision = valid === 'unknown' ? deviations[0]?.revision : undefined;
@@ -47,7 +48,7 @@ export function formatTraceReplay({ valid, lives, steps, bytes, deviations }: Tr
       : `? the trace was recorded under ${revision.recorded < revision.current ? 'older' : 'newer'} rules (protocol revision ${revision.recorded}; this version has ${revision.current}), so its deviations do not indicate a bug. Replay it with the commit named in its plan.json.`,
     ...deviations.map(
       ({ node, incarnation, step, at, what: difference }) =>
-        `  ${node}, incarnation ${incarnation}, step ${count(step)}, ${(at / 1000).toFixed(3)} ms: ${difference}`,
+        `  ${node}, incarnation ${incarnation}, transition ${count(step)}, ${(at / 1000).toFixed(3)} ms: ${difference}`,
     ),
   ].join('\n');
 }

@@ -24,7 +24,7 @@ const helpLines = ({ adminHelp }: Replica): readonly string[] => [
   'HERMES SESSION …    the exactly-once commands of connect(); requires a replica started by serve()',
   'HERMES FAULT …      inject clock or disk faults for testing; requires --fault-points',
   'HERMES VERBOSE 0|1|2  set the log level: 1 logs state changes, 2 logs every message',
-  'HERMES TRACE ON|OFF  record every message, key change and step; returns the file name',
+  'HERMES TRACE ON|OFF  record every message, key change and transition; returns the file name',
 ];
 
 export function hermes(request: HostRequest): HostResult {

@@ -77,7 +77,7 @@ export const REPLICA_FLAGS: readonly ReplicaFlag[] = [
   valueFlag(
     'trace',
     'FILE',
-    'record every message, key change and step in this file (see hermes diagram)',
+    'record every message, key change and transition in this file (see hermes diagram)',
   ),
   valueFlag(
     'config',

@@ -55,7 +55,7 @@ test('hermes sweeps although a member has almost the longest round trip', async 
   await trial.run([{ ...slow('n3', ['n1', 'n2'], random(1)), params, fromMs: 0 }], 20_000);
   expect([...trial.evicted]).toEqual([]);
   expect(trial.countSweeps(0)).toBeGreaterThan(1);
-  expect(trial.log).not.toMatch(/sweep failed|cannot be freed/);
+  expect(trial.log).not.toMatch(/purge of deleted keys failed|cannot be freed/);
 });
 
 describe.each(['hermes', 'craq'])('%s', (name) => {

@@ -211,7 +211,9 @@ test('detects a missing input, a missing output and an unknown protocol', () => 
   const without = (at: number): ReplaySummary =>
     replayTrace(replica.events.filter((_, i) => i !== at));
   expect(without(input).deviations[0]?.what).toBe('an output has no matching input');
-  expect(without(output).deviations[0]?.what).toBe('the output of the previous step is missing');
+  expect(without(output).deviations[0]?.what).toBe(
+    'the output of the previous transition is missing',
+  );
   const unknownProtocol = replica.events.map((event) =>
     event.type === 'boot' ? { ...event, protocol: 'nobody' } : event,
   );

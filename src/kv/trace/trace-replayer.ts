@@ -112,7 +112,7 @@ export class TraceReplayer {
     bytes: Uint8Array,
   ): void {
     if (current.expected !== undefined) {
-      this.#fail(current, event.at, 'the output of the previous step is missing');
+      this.#fail(current, event.at, 'the output of the previous transition is missing');
       return;
     }
     current.step++;

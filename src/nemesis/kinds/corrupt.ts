@@ -26,7 +26,7 @@ export const corrupt: FaultKindSpec = {
   outlastsRun: () => true,
   diskAccess: () => 'plain',
   explainExclusion: ({ name, detectsCorruption }) =>
-    detectsCorruption === true ? undefined : `${name} does not promise to detect damaged files`,
+    detectsCorruption === true ? undefined : `${name} does not guarantee to detect damaged files`,
   exclusionWord: 'disk',
   colors: ['#862e2e', '#e8a0a0'],
   costs: () => 'memory',

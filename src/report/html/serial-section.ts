@@ -29,7 +29,7 @@ const STATUSES: Readonly<
     tone: 'doubt',
     meaning: 'a result could not be compared',
   },
-  untried: { label: 'untried', tone: 'soft', meaning: 'no schedule was completed' },
+  untried: { label: 'untried', tone: 'soft', meaning: 'no experiment was completed' },
   serial: { label: '✔', tone: 'good', meaning: 'every result matches a serial order' },
 };
 

@@ -42,7 +42,7 @@ export function traceFigure(trace: Trace): Html {
   };
   return html`<figure class="wide" tabindex="0">
     <figcaption>
-      ${trace.name === '' ? 'The steps around the last trap' : `The steps on key ${trace.name}`}
+      ${trace.name === '' ? 'The steps around the last triggered fault' : `The steps on key ${trace.name}`}
     </figcaption>
     <div class="sequence" style="--lanes:${lanes.length}">
       <div>${lanes.map((lane) => html`<b>${lane}</b>`)}</div>

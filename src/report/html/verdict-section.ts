@@ -229,7 +229,7 @@ function runFacts(results: Results): Line[] {
     ['longest', describeLongestFaults(results)],
     ['handovers', describeHandovers(results)],
     ['episodes', describeEpisodes(results)],
-    ['final tour', describeFinalTour(results)],
+    ['majorities', describeFinalTour(results)],
     ['leader', describeLeaderChanges(results)],
     ...labelRows('services', listServiceFaults(results)),
     ['settings', describeKnobs(results)],

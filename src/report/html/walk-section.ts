@@ -27,11 +27,11 @@ export function walkSection(
   return html`<div class="walk">
     <h3>Longest linearizable prefix</h3>
     <p class="soft">
-      ${walk.through === 'key' ? 'Each step is a response' : 'Each step is a response from the evidence'},
+      ${walk.through === 'key' ? 'Each entry is a response' : 'Each entry is a response from the evidence'},
       followed by the states that are possible after it.
       ${walk.through === 'evidence' && 'These operations observe no write by any other operation on the key.'}
       ${skipped > 0 && `The ${plural(skipped, 'earlier response')} can also be linearized.`} Hover
-      over a bar to see its operation's effect at the current step.
+      over a bar to see its operation's effect at the current response.
     </p>
     <div class="tools">
       <button type="button" data-by="-1">← back</button

@@ -101,7 +101,7 @@ export function windowLegend({ operations, hidden, problem }: Window, hasSteps: 
     hasRole('related') && [legendBar('related'), '◆ tried to write the observed value'],
     operations.some(isIndeterminate) && [legendBar('near open'), 'indeterminate'],
     (hasRole('near') || hidden > 0) && [legendBar('near'), 'other operations on this key'],
-    hasSteps && [legendBar('near running'), 'pending at the current step'],
+    hasSteps && [legendBar('near running'), 'pending at the current response'],
   ];
   return renderLegend(entries.filter((entry) => entry !== false));
 }

@@ -26,7 +26,7 @@ export const STATUSES: Readonly<Record<GroupStatus, StatusText>> = {
     label: '? unpromised',
     tone: 'doubt',
     meaning:
-      'The system does not promise the violated guarantee, so this is not counted as a bug. Pass --expect MODEL to make it count.',
+      'The system does not give the violated guarantee, so this is not counted as a bug. Pass --expect MODEL to make it count.',
   },
   suspect: {
     label: '? suspect',

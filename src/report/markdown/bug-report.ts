@@ -136,7 +136,7 @@ function describeRecipe(recipe: RecipeReport): string[] {
   const repetition =
     recipe.faults.length === 0 ? '' : ', and repeats the faults on one node after another';
   return [
-    `Each run starts a new cluster with a new seed${repetition}. A control is the same test without one ingredient.`,
+    `Each run starts a new cluster with a new seed${repetition}. A control is the same test without one factor.`,
     block(formatLines(recipeLines(recipe))),
     'With a copy of the directory of the recipe, this command repeats it:',
     block([`hermes replay ${recipe.dir.split(/[\\/]/).findLast(Boolean)}`]),

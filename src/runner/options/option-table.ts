@@ -258,7 +258,7 @@ export const PLAN_OPTIONS = {
     flag: 'expect',
     type: LIST,
     group: 'CHECK',
-    help: 'guarantees to check for, such as linearizable; they replace those that the system promises; Jepsen calls it --consistency-models, which works too',
+    help: 'guarantees to check for, such as linearizable; they replace those of the system; Jepsen calls it --consistency-models, which works too',
     aliases: ['consistency-models'],
     inCompose: true,
   },
@@ -356,7 +356,7 @@ export const PLAN_OPTIONS = {
     flag: 'define',
     type: REPEATED,
     group: 'WORKLOAD',
-    help: 'set a variable of a SQL workload, as in pgbench: step=2; may be repeated',
+    help: 'set a variable of a SQL workload, as in pgbench: amount=2; may be repeated',
     char: 'D',
   },
   keys: {
@@ -409,7 +409,7 @@ export const PLAN_OPTIONS = {
     flag: 'time-limit',
     type: INTEGER,
     group: 'WORKLOAD',
-    help: 'seconds of load and faults, without the other phases; by default, handovers continue until they have tested enough; the start-up, the final checks, and the comparison, schedules and traps of a test file take extra time',
+    help: 'seconds of load and faults, without the other phases; by default, handovers continue until they have tested enough; the start-up, the final checks, and the comparison, experiments and triggered faults of a test file take extra time',
     inCompose: true,
   },
   rate: {
@@ -653,7 +653,7 @@ export const COMMAND_OPTIONS = {
     flag: 'trace',
     type: BOOLEAN,
     group: 'BUILT-IN STORE',
-    help: "record every replica's steps in trace.jsonl, for hermes diagram",
+    help: "record every replica's transitions in trace.jsonl, for hermes diagram",
     singleRun: true,
   },
   report: {

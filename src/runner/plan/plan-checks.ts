@@ -110,7 +110,7 @@ function joinCaveats(
   const checkerCaveat =
     request.checkers?.includes('linearizable') === true &&
     !promises.includes('linearizable') &&
-    `--checker asks for linearizable, which ${context.system} does not promise in ${mode.name} mode.`;
+    `--checker asks for linearizable, which ${context.system} does not guarantee in ${mode.name} mode.`;
   const crashKinds = new Set(faults.filter(({ atStep }) => atStep).map(({ kind }) => kind));
   const sentences = new Set([
     expectCaveat,

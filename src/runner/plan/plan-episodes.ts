@@ -223,7 +223,7 @@ function explainKeptKnobs(
   request: PlanRequest,
   { context, temporaryKnobs = [] }: FaultPlanning,
 ): string | undefined {
-  if (temporaryKnobs.length === 0) return 'no knob can change during a run';
+  if (temporaryKnobs.length === 0) return 'no server setting can change during a run';
   if (isSimulated(context)) return 'simulated nodes keep their settings';
   if (context.subject.trustedClient) return undefined;
   const mix = planMix(request.mix, context.workload, context);

@@ -17,7 +17,7 @@ test('one crash before a disk step meets the obligation', () => {
       name: 'steps',
       level: 'requested',
       reason: 'fault-not-applied',
-      problem: 'No node was crashed before a disk step',
+      problem: 'No node was crashed before a disk operation',
       detail: { missing: ['steps'] },
     });
 });

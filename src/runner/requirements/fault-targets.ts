@@ -12,9 +12,9 @@ export function checkDiskSteps(
     name: 'steps',
     level: 'requested',
     reason: 'fault-not-applied',
-    problem: 'No node was crashed before a disk step',
+    problem: 'No node was crashed before a disk operation',
     remedy:
-      'check that the nodes write to their data directories or volumes and take the step that a fault names, or try a longer waitNs or --time-limit',
+      'check that the nodes write to their data directories or volumes and perform the disk operation that a fault names, or try a longer waitNs or --time-limit',
     detail: { missing: ['steps'] },
   };
 }

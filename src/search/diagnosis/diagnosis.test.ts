@@ -259,7 +259,7 @@ test('reduces crashes at disk steps to a chain that names the step', async () =>
     [
       'kill:one, then kill:one before the first sync of log, then power:one before the next sync of that file on the same node',
       [
-        'the disk steps',
+        'the crash points',
         'power:one before the next sync of that file',
         'kill:one before the first sync of log',
       ],

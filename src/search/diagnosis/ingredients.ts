@@ -27,7 +27,10 @@ export function listControls(recipe: Recipe): Variant[] {
     const others = withoutFaults(steps, [step]);
     return { name: `${nameWithMoment(step)}${position}`, recipe: { ...recipe, steps: others } };
   });
-  const timed = { name: 'the disk steps', recipe: { ...recipe, steps: steps.map(withoutTrigger) } };
+  const timed = {
+    name: 'the crash points',
+    recipe: { ...recipe, steps: steps.map(withoutTrigger) },
+  };
   return [
     ...withoutPayloads(recipe),
     ...(hasStepTriggers(steps) ? [timed] : []),

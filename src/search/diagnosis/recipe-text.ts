@@ -51,7 +51,7 @@ export function listSettings({ mode, args = [], options, bugs }: Plan): string[]
 
 export function formatTitle({ steps, plan, schedule }: Recipe): string {
   if (steps.length === 0)
-    return `${plan.workload.name}, without faults${plan.final.tour ? ' before the final tour' : ''}`;
+    return `${plan.workload.name}, without faults${plan.final.tour ? ' before the final partitions' : ''}`;
   const name = (step: Step): string =>
     `${step.handover === undefined ? nameWithMoment(step) : 'moving partitions'}${step.isAdded ? ' (added)' : ''}`;
   const sequence = listRepeated(steps).map((step, i, all) =>

@@ -51,7 +51,7 @@ function listAlternatives(kind: 'mode' | 'workload', names: readonly string[]): 
   return names.map((name) => ({ category: kind, name, feature: [kind, name] }));
 }
 
-/** Returns one phrase for each category, such as `the knobs snapshots and compaction`. */
+/** Returns one phrase for each category, such as `the server settings snapshots and compaction`. */
 export function describeUntested({ declared = [], features }: Coverage): string[] {
   const isTested = ({ feature: [kind, name] }: Declaration): boolean =>
     Object.keys(features[kind] ?? {}).some(
@@ -60,6 +60,8 @@ export function describeUntested({ declared = [], features }: Coverage): string[
   const untested = declared.filter((each) => !isTested(each));
   return [...Map.groupBy(untested, ({ category }) => category)].map(([category, same]) => {
     const names = joinList(same.map(({ name }) => name));
-    return `the ${category}${same.length === 1 ? '' : 's'} ${names}`;
+    // Stored hunts have the category `knob`.
+    const noun = category === 'knob' ? 'server setting' : category;
+    return `the ${noun}${same.length === 1 ? '' : 's'} ${names}`;
   });
 }

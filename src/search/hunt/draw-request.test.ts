@@ -104,7 +104,7 @@ test('even a reset connection can cause a failover of Redis, so only one of its 
   expect(new Set(runs.map(({ drawn }) => drawn.mode))).toEqual(new Set(['no-failover']));
   expect(skipped).toContainEqual({
     what: 'mode primary',
-    reason: 'it promises nothing under faults',
+    reason: 'it guarantees nothing under faults',
   });
 });
 
@@ -138,7 +138,7 @@ test('some runs leave out an operation, and what is skipped has a reason', async
   );
   expect(skipped).toContainEqual({
     what: 'workload lock',
-    reason: expect.stringContaining('does not promise'),
+    reason: expect.stringContaining('does not guarantee'),
   });
   expect(skipped.map(({ what }) => what)).toEqual(
     expect.arrayContaining(['mode serializable', 'fault corrupt']),

@@ -98,7 +98,7 @@ test.each([
     'unknown',
     'No fault',
   ],
-  ['documented behaviour', times(10, failed('a', 'unpromised')), 'unknown', 'does not promise'],
+  ['documented behaviour', times(10, failed('a', 'unpromised')), 'unknown', 'does not give'],
   ['a suspicion', times(10, failed('a', 'suspect')), 'unknown', 'did not recover'],
 ])('the verdict of a hunt with %s', (_, runs, valid, why) => {
   const conclusion = conclude(sum(runs));
@@ -223,7 +223,7 @@ test('a pass is weak until some shard has tested each declaration, and any resul
     valid: true,
     weak: true,
     weakReason:
-      'the hunt ended before it had tested the knobs compaction and batches; the fault member (allow more time with --for)',
+      'the hunt ended before it had tested the server settings compaction and batches; the fault member (allow more time with --for)',
   });
   const rest = shard(2, {
     ...PASSED,
@@ -231,7 +231,7 @@ test('a pass is weak until some shard has tested each declaration, and any resul
   });
   expect(mergeHunts([mild, rest], [])).not.toHaveProperty('weak');
   expect(formatHunt(shard(1, failed('a')), { verbose: false })).toMatch(
-    /not tested +the knobs compaction and batches\n +the fault member\n/,
+    /not tested +the server settings compaction and batches\n +the fault member\n/,
   );
 });
 

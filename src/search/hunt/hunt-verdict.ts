@@ -88,7 +88,7 @@ function explainUnknown({ runs, groups, coverage }: Tally): string | undefined {
   if (coverage.faults.injected > 0 && coverage.faults.effective === 0)
     return 'No fault took effect. hermes doctor lists the faults that this machine supports.';
   if (groups.some(({ status }) => status === 'unpromised'))
-    return 'Some runs violated a guarantee that the system does not promise. Require it with --expect, or accept the signatures with --known.';
+    return 'Some runs violated a guarantee that the system does not give. Require it with --expect, or accept the signatures with --known.';
   if (groups.some(({ status }) => status === 'suspect'))
     return 'In some runs, the system stopped responding, did not recover after the faults were healed, or had a crash that a fault may explain. Read the logs, or accept the signatures with --known.';
   if (coverage.needsFaults === true && counted >= minRuns && coverage.faults.effective < MIN_FAULTS)

@@ -81,7 +81,7 @@ export async function surveySystem(setup: TestSetup, budgetMs?: number): Promise
   const modes = tolerant.length > 0 ? tolerant : candidates;
   for (const choice of candidates)
     if (!modes.includes(choice))
-      skipped.push({ what: `mode ${choice.name}`, reason: 'it promises nothing under faults' });
+      skipped.push({ what: `mode ${choice.name}`, reason: 'it guarantees nothing under faults' });
     else if (request.nemesis === undefined) skipped.push(...choice.skipped);
   const workloads: WorkloadChoice[] = [];
   let plain: Plan | undefined;

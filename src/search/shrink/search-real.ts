@@ -39,7 +39,7 @@ export async function searchReal(search: Search, anomalyType: string): Promise<F
   const { dir, plan } = search.run;
   if (findEnumeration(plan, setup.context) === 'only')
     throw new UserError(
-      `${dir} failed in the schedules or traps of its steps, which cannot be made smaller.`,
+      `${dir} failed in an experiment or at a triggered fault, which cannot be made smaller.`,
       `To run them again on the current code: hermes replay ${dir}`,
     );
   const jobs = chooseJobs(search, setup.context);

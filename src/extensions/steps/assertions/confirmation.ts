@@ -156,7 +156,7 @@ export class Confirmation {
     reservedMs = 0,
   ): Promise<Performed[]> {
     const replays: Performed[] = [];
-    this.activity = `replaying the schedule of key ${key}`;
+    this.activity = `replaying the experiment on key ${key}`;
     for (let tries = 0; tries < 2 * times && replays.length < times; tries++) {
       const hasTime = this.#getWaitMs() > (replays.length > 0 ? reservedMs : 0);
       if (schedule === undefined || !this.#oracle.executor.canRun || !hasTime) break;

@@ -104,7 +104,7 @@ export class Executor {
     const { key, schedule } = this.#lastDisturbed as Performed;
     const startMs = clock.nowMs() - services.restartMs;
     this.#unproven = undefined;
-    if (!(await services.confirmRecovery(`the ${schedule?.kind} in the schedule of key ${key}`)))
+    if (!(await services.confirmRecovery(`the ${schedule?.kind} in the experiment on key ${key}`)))
       this.unrecoveredKey = key;
     // The background work of those calls would delay that of the next schedule.
     await clock.sleep(Math.max(0, ...Array.from(lateWork.values(), ({ gapMs }) => gapMs)));

@@ -65,13 +65,13 @@ export class Explorer {
     const unprobed = this.#limits.probes.map(({ call }) => call.action);
     const own = [
       stepless.length > 0 && `${joinList(stepless)} sent nothing through the relay`,
-      optional > 0 && plural(optional, 'optional schedule'),
+      optional > 0 && plural(optional, 'optional experiment'),
       rounds.length > 0 && `${plural(rounds.length, 'more sequence')} of calls`,
       unprobed.length > 0 && `the search for a limit of ${joinList(unprobed)}`,
       this.#unlearned > 0 &&
         `${plural(this.#unlearned, 'sequence')} of calls that failed without a fault`,
       executor.unrecoveredKey !== undefined &&
-        'the remaining schedules, because the actions kept failing after one',
+        'the remaining experiments, because the actions kept failing after one',
     ].filter((gap) => gap !== false);
     return { schedules: counts, dependencies, gaps: [...gaps, ...own] };
   }
@@ -221,7 +221,7 @@ export class Explorer {
   async #repeat(schedule: Schedule): Promise<boolean> {
     const oracle = this.#oracle;
     await this.#learn(oracle.rounds[0] as Round);
-    this.#activity = 'replaying the stored schedule';
+    this.#activity = 'replaying the stored experiment';
     const task = { name: 'stored', schedule };
     let hits = 0;
     for (let misses = 0; hits + misses < REPLAYS && misses < 2 && !oracle.isOver;) {

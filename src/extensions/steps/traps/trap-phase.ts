@@ -49,9 +49,9 @@ export class TrapPhase {
 
   get progress(): NonNullable<Progress['opening']> {
     const { candidates, gate } = this.#runner;
-    const activity = gate.activity ?? this.#runner.activity ?? 'setting traps';
+    const activity = gate.activity ?? this.#runner.activity ?? 'setting triggers';
     const done = candidates.filter(({ crashed }) => crashed > 0).length;
-    return { name: 'traps', done, total: candidates.length, activity };
+    return { name: 'triggered faults', done, total: candidates.length, activity };
   }
 
   get coverage(): NonNullable<ScheduleCoverage['traps']> {

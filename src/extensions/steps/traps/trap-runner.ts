@@ -236,7 +236,7 @@ export class TrapRunner {
     const resume = run.load.pause();
     this.activity = 'waiting for the recovery';
     const isOneTrap = causes.every((each) => nameTrap(each.trap) === nameTrap(trap));
-    const fault = isOneTrap ? describeTrap(trap, times) : `${causes.length} resets by traps`;
+    const fault = isOneTrap ? describeTrap(trap, times) : `${causes.length} triggered resets`;
     if (!(await services.confirmRecovery(fault))) this.unrecovered = causes;
     resume();
   }

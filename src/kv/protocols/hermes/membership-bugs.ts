@@ -18,7 +18,7 @@ const AVAILABILITY_ONLY = {
 const FREQUENT_SWEEPS = {
   options: { sweepBytes: 1 },
   sim: { nemesis: 'messages:lose', workload: 'crud', nodes: 3 },
-  run: { cannot: 'requires a lost message of a deletion in the few milliseconds before a sweep' },
+  run: { cannot: 'requires a lost message of a deletion in the few milliseconds before a purge' },
 } as const;
 
 const CRASHES_OF_ALL = {
@@ -248,18 +248,18 @@ export const MEMBERSHIP_BUGS = [
   {
     name: 'sweep-without-draining',
     id: 'M45',
-    breaks: 'a node agrees to a sweep while its updates are incomplete',
+    breaks: 'a node agrees to a purge while its updates are incomplete',
     anomaly: 'a deletion is dropped before every member has it, so the key reappears',
-    smallest: '2 nodes, 1 write, 1 deletion, 1 sweep: 8 steps',
+    smallest: '2 nodes, 1 write, 1 deletion, 1 purge: 8 steps',
     explore: '2-w10-d10-swp1',
     ...FREQUENT_SWEEPS,
   },
   {
     name: 'sweep-only-valid',
     id: 'M46',
-    breaks: 'a sweep keeps the record of a deleted key that is not Valid',
+    breaks: 'a purge keeps the record of a deleted key that is not Valid',
     anomaly: 'a later write is ordered before the deletion, and is lost',
-    smallest: '2 nodes, 1 write, 1 deletion, 1 sweep: 10 steps',
+    smallest: '2 nodes, 1 write, 1 deletion, 1 purge: 10 steps',
     explore: '2-w10-d10-swp1',
     ...FREQUENT_SWEEPS,
   },
@@ -303,9 +303,9 @@ export const MEMBERSHIP_BUGS = [
   {
     name: 'heir-skips-sweep',
     id: 'M51',
-    breaks: 'an heir keeps the deleted keys of a sweep that it has missed',
+    breaks: 'an heir keeps the deleted keys of a purge that it has missed',
     anomaly: 'a later write is ordered before the deletion, and is lost',
-    smallest: '2 nodes, 1 write, 1 deletion, 1 sweep, 1 restart',
+    smallest: '2 nodes, 1 write, 1 deletion, 1 purge, 1 restart',
     explore: '2-w10-d10-swp1-rst1-durable',
     ...CRASHES_OF_ALL,
     options: { durable: true, sweepBytes: 1 },

@@ -53,7 +53,7 @@ export const HERMES_OPTIONS = {
     default: 4 * 1024 * 1024,
     sinceRevision: 7,
     others: [],
-    about: 'size of the deleted keys that are swept after one second; 0 disables sweeps',
+    about: 'size of the deleted keys that are purged after one second; 0 disables purges',
   },
   retry: { default: true, about: 'retry an aborted read-modify-write inside the replica' },
   maxAttempts: {

@@ -48,7 +48,7 @@ const NOTICES: Readonly<Record<string, (detail: Detail) => string>> = {
   'eviction-withheld': ({ nodes, replicas }) =>
     `writes wait for ${formatNodes(nodes)}, because an eviction would leave the data on no majority of ${formatNodes(replicas)}: restart them or repair their links`,
   'sweep-failed': ({ nodes, agoUs }) =>
-    `a sweep failed after it had held back writes for ${Math.round(agoUs / 1000)} ms${nodes.length === 0 ? '' : `: ${formatNodes(nodes)} had not drained`}`,
+    `a purge of deleted keys failed after it had held back writes for ${Math.round(agoUs / 1000)} ms${nodes.length === 0 ? '' : `: ${formatNodes(nodes)} had not drained`}`,
   'sweep-blocked': ({ nodes }) =>
     `deleted keys cannot be freed without ${formatNodes(nodes)}: check for sweepBytes=0, a failing disk or a broken link`,
   'log-ignored': () =>

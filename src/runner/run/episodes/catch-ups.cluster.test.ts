@@ -32,7 +32,7 @@ test(
     const { code, summary } = await fuzz('unordered');
     expect(code, summary).toBe(1);
     expect(summary).toMatch(/the snapshot is missing.* a kill of n\d at \S+ s before the/);
-    expect(summary).toContain("add unable: { power: 'not promised' } to the target");
+    expect(summary).toContain("add unable: { power: 'not guaranteed' } to the target");
   },
   TIMEOUT_MS,
 );

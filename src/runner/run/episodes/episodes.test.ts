@@ -19,7 +19,7 @@ async function simulate(flags: PlanRequest, amend = (plan: Plan) => plan) {
   const actions = faults.filter(({ fault }) => fault.episode && !fault.accompanies);
   // Simulated nodes have no disk steps.
   const untested = listUntestedPhases(plan, faults, context).filter(
-    (each) => !each.startsWith('crashes between file operations'),
+    (each) => !each.startsWith('crashes at disk operations'),
   );
   return { verdict, runRecord, events: history.events, faults, actions, untested };
 }
@@ -117,7 +117,7 @@ test('the phases that have an obstacle are listed as not tested', async () => {
   expect(listUntestedFaults(plan, runRecord.faults, context)).toEqual(
     expect.arrayContaining([
       'moving partitions (they need partition in --nemesis)',
-      expect.stringMatching(/^crashes between file operations \(.+\)$/),
+      expect.stringMatching(/^crashes at disk operations \(.+\)$/),
     ]),
   );
 });

@@ -42,7 +42,7 @@ const HANDOVERS_SHARE = 0.4;
 const PHASE_NAMES: Readonly<Record<string, string>> = {
   handovers: 'moving partitions',
   episodes: 'random faults under heavy load',
-  'disk steps': 'crashes between file operations',
+  'disk steps': 'crashes at disk operations',
 };
 
 export function countEpisodes(

@@ -14,7 +14,7 @@ export const START_CAUSES = {
   takeover: 'a takeover',
   operation: 'its operation',
   message: 'its message',
-  step: 'a disk step',
+  step: 'a disk operation',
   writes: 'disk writes',
   settled: 'a settled system',
   busy: 'a busy system',

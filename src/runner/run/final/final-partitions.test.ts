@@ -116,5 +116,5 @@ test('the tour is left out if a node is unavailable', async () => {
     void system.at(system.nowNs(), () => done({ state: node === 'n3' ? 'joining' : 'serving' }));
   const { record, changes } = await run(Object.assign(system, { status }));
   expect(changes).toEqual([]);
-  expect(record.notes).toEqual(['the final tour was left out, because it needs n3']);
+  expect(record.notes).toEqual(['the final partitions were left out, because they need n3']);
 });

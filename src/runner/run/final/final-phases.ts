@@ -101,7 +101,7 @@ export class FinalPhases {
     const alive = this.#alive();
     const missing = plan.nodes.filter((node) => !alive.includes(node));
     if (missing.length > 0) {
-      run.note(`the final tour was left out, because it needs ${joinList(missing)}`);
+      run.note(`the final partitions were left out, because they need ${joinList(missing)}`);
       return done();
     }
     run.enter('touring');

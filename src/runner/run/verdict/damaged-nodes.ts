@@ -87,7 +87,7 @@ export function beyondPromise({
   const types = [...new Set(anomalies.map(({ type }) => type))];
   return {
     reason: 'beyond-promise',
-    why: `After files of ${damagedNodes(faults).join(' and ')} were damaged, the run showed anomalies (${types.join(', ')}). The system does not promise to detect corruption, so they are beyond its promise; hermes check on the run's history.jsonl shows the evidence. The first: ${anomalies[0]?.why}`,
+    why: `After files of ${damagedNodes(faults).join(' and ')} were damaged, the run showed anomalies (${types.join(', ')}). The system does not guarantee to detect corruption, so they violate no guarantee; hermes check on the run's history.jsonl shows the evidence. The first: ${anomalies[0]?.why}`,
     detail: { types, crashes: anomalies.filter(isCrash).length },
   };
 }

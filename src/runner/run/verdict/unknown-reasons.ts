@@ -169,7 +169,7 @@ export function notUpgraded({ faults }: RunEvents): Doubt | undefined {
   if (step === undefined) return undefined;
   return {
     reason: 'fault-not-applied',
-    why: `The rolling upgrade stopped at ${step.nodes.join(', ')}: ${step.error ?? 'the run ended before that step was complete'}. See nodes/${step.nodes[0]}.log.`,
+    why: `The rolling upgrade stopped at ${step.nodes.join(', ')}: ${step.error ?? 'the run ended before the upgrade of that node was complete'}. See nodes/${step.nodes[0]}.log.`,
     detail: { missing: ['upgrade'] },
   };
 }
