@@ -116,7 +116,7 @@ describe('a test of a service', { timeout: 300_000 }, () => {
     expect(await run(`${processes}, spare: ['cache']`)).toBe('');
   });
 
-  test('--nemesis steps without --time-limit runs every schedule', async () => {
+  test('--nemesis steps without --time-limit runs every experiment', async () => {
     expect(await run(`${MANY_WRITES}, timeLimit: 6, ${BUSY}`)).toContain(
       '--nemesis steps without --time-limit',
     );

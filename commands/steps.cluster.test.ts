@@ -14,7 +14,7 @@ afterAll(() => state.remove());
 
 const PASSWORD = 'correct-horse-battery';
 
-/** Each route counts its calls in a way that one kind of schedule breaks, unless `FIXED` is set. */
+/** Each route counts its calls in a way that one kind of experiment breaks, unless `FIXED` is set. */
 const APPLICATION = `
   const { Redis } = require(${JSON.stringify(createRequire(import.meta.url).resolve('ioredis'))});
   const { PORT, REDIS_URL, FIXED } = process.env;
@@ -108,7 +108,7 @@ function flatten(text: string): string {
   return text.replaceAll(/\s+/g, ' ');
 }
 
-describe('the schedules', { timeout: 300_000 }, () => {
+describe('the experiments', { timeout: 300_000 }, () => {
   test('find a race without flags, and every report shows its statements', async () => {
     const directory = save('race', COUNTED);
     const junit = join(directory, 'junit.xml');
@@ -228,7 +228,7 @@ describe('the schedules', { timeout: 300_000 }, () => {
   });
 });
 
-test('a trap finds a crash on a path that only the load takes, and a replay repeats it alone (nightly)', async () => {
+test('a trigger finds a crash on a path that only the load takes, and a replay repeats it alone (nightly)', async () => {
   const directory = save(
     'busy',
     `${PAIRED}, always: ${IS_PAIRED}, faults: ['kill'], concurrency: 1, keys: 2`,
@@ -242,7 +242,7 @@ test('a trap finds a crash on a path that only the load takes, and a replay repe
   expect([replayed.code, replayed.results().steps?.schedules]).toEqual([1, {}]);
 });
 
-test('a failure that a model finds shows its trap, which the replay includes (nightly)', async () => {
+test('a failure that a model finds shows its trigger, which the replay includes (nightly)', async () => {
   const directory = save(
     'overwrite',
     `model: 'cas-register', faults: ['kill'], spare: ['redis'], concurrency: 1, inputs: { write: () => 1 },
@@ -257,7 +257,7 @@ test('a failure that a model finds shows its trap, which the replay includes (ni
   expect(JSON.parse(read('replay-plan.json')).steps.traps).toBeDefined();
 });
 
-test('traps follow a comparison with serial runs, even with a time limit (nightly)', async () => {
+test('triggers follow a comparison with serial runs, even with a time limit (nightly)', async () => {
   const directory = save('crash', `${PAIRED}, faults: ['disconnect']`);
   const { code, summary, results } = await run(directory, ['fuzz', '--time-limit', '10'], {
     FIXED: '1',
@@ -267,7 +267,7 @@ test('traps follow a comparison with serial runs, even with a time limit (nightl
 });
 
 test('a violation in the random phase is shown with the steps on its key', async () => {
-  // The calls of the schedules have higher ids than those of the load.
+  // The calls of the experiments have higher ids than those of the load.
   const few = '({ ok }) => ok.filter(({ id }) => id % 1e6 < 1e5).length < 5';
   const directory = save('resend', `${COUNTED}, always: { few: ${few} }, faults: []`);
   const { code, summary } = await run(directory, ['fuzz', '--time-limit', '3']);

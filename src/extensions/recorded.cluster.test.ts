@@ -1,5 +1,5 @@
 /**
- * Opens the runs that the release 535ffe4 stored: a test file's schedule, trap and comparison, a SQL run, and a hunt with its
+ * Opens the runs that the release 535ffe4 stored: a test file's experiment, trigger and comparison, a SQL run, and a hunt with its
  * recipe. The archive also has the application, which was tested in /tmp/project.
  */
 import { globSync, readFileSync, writeFileSync } from 'node:fs';

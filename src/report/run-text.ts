@@ -63,7 +63,7 @@ export function runLines(
 ): Line[] {
   const directory = formatDirectory(results.files['dir'] ?? '');
   const hasReport = results.files['report'] !== undefined;
-  // A failed schedule or trap names its own fault, and is already as small as it can be.
+  // A failed experiment or trigger names its own fault, and is already as small as it can be.
   const isScheduled =
     (results.comparison?.differences.length ?? 0) > 0 ||
     results.anomalies.some((anomaly) => namesFault(findTrace(anomaly)));

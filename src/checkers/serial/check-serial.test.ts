@@ -52,7 +52,7 @@ test('a result is reported if and only if no allowed order of a random state mac
       );
       const verdict = check(
         (builder) =>
-          builder.addSchedule(`a${markA} b${markB}`, (each) => addNoise(result, each, source)),
+          builder.addExperiment(`a${markA} b${markB}`, (each) => addNoise(result, each, source)),
         { atomic: {} },
         (each) => addNoise(apply(each.calls.map(({ action }) => action)), each, source),
       );
@@ -63,7 +63,7 @@ test('a result is reported if and only if no allowed order of a random state mac
 });
 
 test('a difference is unknown until the test decides it, and the lines to paste keep its exemptions', () => {
-  const race = (builder: HistoryBuilder) => builder.addSchedule('b a', loseUpdate);
+  const race = (builder: HistoryBuilder) => builder.addExperiment('b a', loseUpdate);
   expect(check(race)).toMatchObject({
     valid: 'unknown',
     reason: 'not-atomic',
@@ -83,7 +83,7 @@ test('a seat that is sold twice is a difference of outcome', () => {
   const owner: Observe = ({ calls }) => calls[0]?.id ?? null;
   const compare = (words: string) =>
     check(
-      (builder) => builder.addSchedule(words, ({ calls }) => calls[1]!.id),
+      (builder) => builder.addExperiment(words, ({ calls }) => calls[1]!.id),
       { pairs: [] },
       owner,
       ['', 'a', 'a a!'],
@@ -100,21 +100,21 @@ test.each([
   ['a', 2, 1],
   ['a!', 1, 1],
 ])('the interrupted call %s that leaves %d gives %d differences', (words, n, expected) => {
-  const { comparison } = check((builder) => builder.addSchedule(words, () => ({ n })));
+  const { comparison } = check((builder) => builder.addExperiment(words, () => ({ n })));
   expect(comparison?.differences).toHaveLength(expected);
 });
 
 test('a difference needs two recurrences, and serial runs after them', () => {
   const weak = { valid: true, weakReason: expect.stringContaining('a + b was not confirmed') };
-  expect(check((builder) => builder.addSchedule('a b', loseUpdate, 1))).toMatchObject(weak);
+  expect(check((builder) => builder.addExperiment('a b', loseUpdate, 1))).toMatchObject(weak);
   const builder = new HistoryBuilder();
   builder.addSerial(countCalls);
-  builder.addSchedule('a b', loseUpdate);
+  builder.addExperiment('a b', loseUpdate);
   expect(checkSerial(builder.history)).toMatchObject(weak);
 });
 
 test('with atomic, a difference that is neither confirmed nor refuted is unknown', () => {
-  const verdict = check((builder) => builder.addSchedule('a b', loseUpdate, 0), { atomic: {} });
+  const verdict = check((builder) => builder.addExperiment('a b', loseUpdate, 0), { atomic: {} });
   expect(verdict).toMatchObject({
     valid: 'unknown',
     reason: 'not-confirmed',
@@ -124,7 +124,7 @@ test('with atomic, a difference that is neither confirmed nor refuted is unknown
 
 test('a state that has been repaired by its second observation is no difference', () => {
   const verdict = check((builder) =>
-    builder.record({ ...builder.addSchedule('a b', loseUpdate), state: { n: 2 } }),
+    builder.record({ ...builder.addExperiment('a b', loseUpdate), state: { n: 2 } }),
   );
   expect(verdict).toMatchObject({ valid: true, comparison: { unmet: [] } });
 });
@@ -137,7 +137,7 @@ test.each(['a b', 'a'])(
       ({ calls }) => ({ n: calls.length, flag });
     const verdict = check(
       (builder) => {
-        builder.addSchedule('a b', observe(true));
+        builder.addExperiment('a b', observe(true));
         builder.addSerial(observe(true), [words]);
       },
       {},
@@ -155,21 +155,21 @@ test.each(['a b', 'a'])(
 test('a pass needs overlapping calls that both change the normalized state', () => {
   const empty = { valid: 'unknown', reason: 'nothing-to-check' };
   expect(
-    check((builder) => builder.addSchedule('a b', countCalls, 0, { isSequential: true })),
+    check((builder) => builder.addExperiment('a b', countCalls, 0, { isSequential: true })),
   ).toMatchObject(empty);
-  expect(check((builder) => builder.addSchedule('a! b!', countCalls))).toMatchObject(empty);
+  expect(check((builder) => builder.addExperiment('a! b!', countCalls))).toMatchObject(empty);
   const onlyA: Observe = ({ calls, key }) => ({
     a: calls.some(({ action }) => action === 'a'),
     b: key,
   });
-  expect(check((builder) => builder.addSchedule('a b', onlyA), {}, onlyA)).toMatchObject({
+  expect(check((builder) => builder.addExperiment('a b', onlyA), {}, onlyA)).toMatchObject({
     ...empty,
     comparison: { blind: ['b'], masked: ['state.b'] },
   });
 });
 
 test('an untried pair makes a pass weak', () => {
-  const verdict = check((builder) => builder.addSchedule('a b', countCalls), {
+  const verdict = check((builder) => builder.addExperiment('a b', countCalls), {
     pairs: [['b', 'b']],
   });
   expect(verdict).toMatchObject({
@@ -182,10 +182,10 @@ test('an untried pair makes a pass weak', () => {
 test('differences that share a statement are adjacent, and those of outcome come last', () => {
   const verdict = check(
     (builder) => {
-      builder.addSchedule('a!', loseUpdate, 2, { statement: 'X' });
-      builder.addSchedule('a a', loseUpdate, 2, { statement: 'X' });
-      builder.addSchedule('b b', loseUpdate, 2, { statement: 'Y' });
-      builder.addSchedule('a b', loseUpdate, 2, { statement: 'X' });
+      builder.addExperiment('a!', loseUpdate, 2, { statement: 'X' });
+      builder.addExperiment('a a', loseUpdate, 2, { statement: 'X' });
+      builder.addExperiment('b b', loseUpdate, 2, { statement: 'Y' });
+      builder.addExperiment('a b', loseUpdate, 2, { statement: 'X' });
     },
     {},
     countCalls,
@@ -209,7 +209,7 @@ test('masked secrets keep their equality', () => {
   const compare = (name: string) =>
     check(
       (builder) => {
-        builder.addSchedule('a b', holder(name));
+        builder.addExperiment('a b', holder(name));
         expect(JSON.stringify(redactHistory(builder.history))).not.toContain('usr_');
       },
       {},
@@ -222,21 +222,21 @@ test('masked secrets keep their equality', () => {
 test('a secret in a statement is masked', () => {
   rememberCredentials({ token: 'hushhush' });
   const verdict = check((builder) =>
-    builder.addSchedule('a b', loseUpdate, 2, { statement: 'SET session:hushhush' }),
+    builder.addExperiment('a b', loseUpdate, 2, { statement: 'SET session:hushhush' }),
   );
   expect(verdict.comparison?.differences[0]?.statement).toMatch(/^SET session:\*{3}/);
 });
 
 test('an error of observe is a difference, but never a pass', () => {
   const fail: Observe = ({ calls }) => (calls.length > 0 ? 'observe failed: HTTP 500' : null);
-  const race = (builder: HistoryBuilder) => builder.addSchedule('a b', fail);
+  const race = (builder: HistoryBuilder) => builder.addExperiment('a b', fail);
   expect(check(race)).toMatchObject({ reason: 'not-atomic' });
   expect(check(race, {}, fail)).toMatchObject({ reason: 'nothing-to-check' });
 });
 
 test('an action that is always rejected makes a pass weak', () => {
   const verdict = check((builder) => {
-    builder.addSchedule('a b', countCalls);
+    builder.addExperiment('a b', countCalls);
     builder.addSerial(countCalls, ['c?']);
   });
   expect(verdict).toMatchObject({ weakReason: expect.stringContaining('c succeeded in no') });
@@ -246,6 +246,10 @@ test('the line to paste has only paths that a test may ignore', () => {
   const observe =
     (n: number): Observe =>
     () => ({ 'tags[0]': n });
-  const { comparison } = check((builder) => builder.addSchedule('a b', observe(1)), {}, observe(2));
+  const { comparison } = check(
+    (builder) => builder.addExperiment('a b', observe(1)),
+    {},
+    observe(2),
+  );
   expect(listDecisions(comparison!).join()).not.toContain('ignore');
 });

@@ -22,7 +22,7 @@ class Comparison {
     return this;
   }
 
-  addSchedule(
+  addExperiment(
     words: string,
     state: Json | undefined,
     more: Partial<Execution> = {},
@@ -37,7 +37,7 @@ class Comparison {
   }
 
   match(words: string, state: Json | undefined, more: Partial<Execution> = {}) {
-    const { key } = this.addSchedule(words, state, more);
+    const { key } = this.addExperiment(words, state, more);
     return this.comparator.listResults([key])[0]?.match;
   }
 
@@ -62,12 +62,12 @@ test.each([
   ['a', ['If the call runs undisturbed']],
   ['a?', ['If the call runs undisturbed', 'If the call does not run']],
 ])('the calls %s may be explained %j', (words, names) => {
-  const execution = new Comparison().addSchedule(words, null);
+  const execution = new Comparison().addExperiment(words, null);
   expect(listOrders(execution).map(({ name }) => name)).toEqual(names);
 });
 
-test('the calls before a schedule begin every order', () => {
-  const { calls, schedule } = new Comparison().addSchedule('c a b', null);
+test('the calls before an experiment begin every order', () => {
+  const { calls, schedule } = new Comparison().addExperiment('c a b', null);
   const orders = listOrders({ calls, schedule: { ...schedule, before: calls.slice(0, 1) } });
   expect(orders.map((order) => order.calls.map(({ action }) => action).join(''))).toEqual([
     'cab',
@@ -178,7 +178,7 @@ test('a difference is excused only if the serial runs are unstable at every one 
 
 test('a later observation replaces an earlier one only if it has a state', () => {
   const comparison = new Comparison().addSerial(countCalls);
-  const { state: _, ...unobserved } = comparison.addSchedule('a b', { n: 1 });
+  const { state: _, ...unobserved } = comparison.addExperiment('a b', { n: 1 });
   comparison.comparator.add(unobserved);
   expect(comparison.comparator.listResults([unobserved.key, 999])).toMatchObject([
     { match: { kind: 'state' } },
@@ -187,14 +187,14 @@ test('a later observation replaces an earlier one only if it has a state', () =>
 
 test('a difference is confirmed only after serial runs of every order have followed two recurrences', () => {
   const comparison = new Comparison().addSerial(countCalls);
-  const replayOf = comparison.addSchedule('a b', { n: 1 }).key;
+  const replayOf = comparison.addExperiment('a b', { n: 1 }).key;
   const confirms = (): boolean | undefined => comparison.listSuspects()[0]?.isConfirmed;
   // Neither a serial result nor a difference elsewhere is a recurrence.
   for (const state of [{ n: 1 }, { n: 2 }, { n: 2, other: 1 }])
-    comparison.addSchedule('a b', state, { replayOf });
+    comparison.addExperiment('a b', state, { replayOf });
   comparison.addSerial(countCalls);
   expect(confirms()).toBe(false);
-  comparison.addSchedule('a b', { n: 0, other: 1 }, { replayOf });
+  comparison.addExperiment('a b', { n: 0, other: 1 }, { replayOf });
   comparison.addSerial(countCalls, ['a b']);
   expect(confirms()).toBe(false);
   comparison.addSerial(countCalls, ['b a']);
@@ -203,10 +203,10 @@ test('a difference is confirmed only after serial runs of every order have follo
   ]);
 });
 
-test('an exact time is required only if serial runs of every order enclose the schedule', () => {
+test('an exact time is required only if serial runs of every order enclose the experiment', () => {
   const stamp = (offsetMs: number): Json => ({ at: new Date(EPOCH_MS + offsetMs).toISOString() });
   const comparison = new Comparison().addSerial(() => stamp(1));
-  comparison.addSchedule('a b', stamp(2001));
+  comparison.addExperiment('a b', stamp(2001));
   const decide = ({ comparator } = comparison): string =>
     comparator.excuseClock(comparator.listResults()[0] as Result).match.kind;
   expect(decide()).toBe('serial');
@@ -215,7 +215,7 @@ test('an exact time is required only if serial runs of every order enclose the s
   comparison.addSerial(() => stamp(1), ['b a']);
   expect(decide()).toBe('state');
   const early = new Comparison();
-  early.addSchedule('a b', stamp(2001));
+  early.addExperiment('a b', stamp(2001));
   expect(decide(early.addSerial(() => stamp(1)))).toBe('serial');
 });
 
@@ -280,7 +280,7 @@ test('the clock does not excuse a difference of outcome', () => {
   });
   const comparison = new Comparison().addSerial(observe, ['', 'a', 'b', 'a b!', 'b a']);
   const { comparator } = comparison;
-  comparison.addSchedule('a b', { at: EPOCH_MS });
+  comparison.addExperiment('a b', { at: EPOCH_MS });
   expect(comparator.excuseClock(comparator.listResults()[0] as Result).match.kind).toBe('outcome');
 });
 

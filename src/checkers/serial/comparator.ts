@@ -23,7 +23,7 @@ export const MIN_RECURRENCES = 2;
 
 export class Comparator {
   readonly model: SerialModel;
-  /** The latest observation of each key that had a schedule, because the application may repair a state. */
+  /** The latest observation of each key that had an experiment, because the application may repair a state. */
   readonly #executions = new Map<number, ScheduledExecution>();
 
   constructor(ignore?: readonly string[]) {
@@ -37,7 +37,7 @@ export class Comparator {
       this.#executions.set(key, { ...execution, schedule });
   }
 
-  /** Returns the results of the schedules, without their replays. */
+  /** Returns the results of the experiments, without their replays. */
   listResults(keys: Iterable<number> = this.#executions.keys()): Result[] {
     let unstable: ReadonlySet<string> | undefined;
     const isUnstable = (path: string): boolean =>

@@ -1,5 +1,5 @@
 /** The result of the comparison with serial runs, as verdicts and `--json` report it. */
-import type { Schedule, Trace } from '../steps/step-events.ts';
+import type { Experiment, Trace } from '../steps/step-events.ts';
 import type { Exemptions } from './serial-events.ts';
 
 export interface Comparison {
@@ -41,12 +41,12 @@ export interface Difference {
   /** With `state`, no serial order leaves this state. With `outcome`, one does, but other calls succeed in it. */
   readonly kind: 'state' | 'outcome';
   readonly key: number;
-  readonly schedule: Schedule;
+  readonly schedule: Experiment;
   /** The paths at which the state differs from that of the nearest serial order. */
   readonly paths: readonly string[];
   readonly explanation: readonly string[];
   readonly replays: { readonly runs: number; readonly failures: number };
-  /** The write at which a schedule caused it. Of several, it is the one that most differences share. */
+  /** The write at which an experiment caused it. Of several, it is the one that most differences share. */
   readonly statement?: string;
   readonly trace?: Trace;
 }

@@ -1,6 +1,6 @@
 /**
  * Finds the *constants* of a sequence of calls: the values that normalization masks, although all of its serial runs have them.
- * Every mask is a guess, so a schedule must have these values too. If the runs agreed by chance, those of the confirmation refute it.
+ * Every mask is a guess, so an experiment must have these values too. If the runs agreed by chance, those of the confirmation refute it.
  */
 import { plural } from '../../base/format.ts';
 import { truncate } from '../../base/truncate.ts';

@@ -82,7 +82,7 @@ export class HistoryBuilder {
   }
 
   /** A single call is interrupted, and two calls race. Returns the original execution. */
-  addSchedule(
+  addExperiment(
     words: string,
     observe: Observe,
     replays = 2,

@@ -52,8 +52,8 @@ const withCount =
 function compare(serial: Observe, crashed: Observe, ignore: string[] = []): Verdict {
   const builder = new HistoryBuilder({ atomic: { ignore }, pairs: [['a', 'a']] });
   builder.addSerial(withCount(serial), SEQUENCES);
-  builder.addSchedule('a a', withCount(serial), 0);
-  builder.addSchedule('a?', withCount(crashed));
+  builder.addExperiment('a a', withCount(serial), 0);
+  builder.addExperiment('a?', withCount(crashed));
   builder.addSerial(withCount(serial), SEQUENCES);
   return checkSerial(builder.history)!;
 }
@@ -106,7 +106,7 @@ test('a weak pass shows both values, and ignoring the path makes it plain', () =
 test('another sign only weakens the pass unless every replay has it', () => {
   const builder = new HistoryBuilder({ atomic: {}, pairs: [['a', 'a']] });
   builder.addSerial(withCount(lifetime), SEQUENCES);
-  builder.addSchedule(
+  builder.addExperiment(
     'a a',
     withCount((run) => (run.key === 7 ? lifetime(run) : -1)),
     3,
@@ -119,7 +119,7 @@ test('another sign only weakens the pass if the lifetime is short enough to have
   const builder = new HistoryBuilder({ atomic: {}, pairs: [['a', 'a']] });
   const short = withCount(({ key }) => 25_000 - key);
   builder.addSerial(short, SEQUENCES);
-  builder.addSchedule(
+  builder.addExperiment(
     'a a',
     withCount(() => -2),
   );
@@ -133,6 +133,6 @@ test('an id that grows during the run does not weaken the pass', () => {
   const builder = new HistoryBuilder({ pairs: [['a', 'a']] });
   const id = withCount(({ key }) => 100 + 2 * key);
   builder.addSerial(id, SEQUENCES);
-  for (let i = 0; i < 100; i++) builder.addSchedule('a a', id, 0);
+  for (let i = 0; i < 100; i++) builder.addExperiment('a a', id, 0);
   expect(isPlainPass(checkSerial(builder.history)!)).toBe(true);
 });

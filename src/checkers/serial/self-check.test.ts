@@ -96,7 +96,7 @@ function compare(serial: Observe, race: Observe, isConfirmed = true): Verdict {
   const builder = new HistoryBuilder({ atomic: {}, pairs: [['a', 'a']] });
   builder.addSerial(serial, ['', 'a']);
   builder.addSerial(serial, ['a a']);
-  builder.addSchedule('a a', race, isConfirmed ? 2 : 0);
+  builder.addExperiment('a a', race, isConfirmed ? 2 : 0);
   if (isConfirmed) builder.addSerial(serial, ['a a']);
   return checkSerial(builder.history)!;
 }
@@ -181,7 +181,7 @@ test('a short extension of a lease makes a pass weak, but its renewal does not',
     });
     const builder = new HistoryBuilder({ atomic: {}, pairs: [['a', 'a']] });
     builder.addSerial(observe, ['', 'a', 'a a']);
-    builder.addSchedule('a a', observe, 0);
+    builder.addExperiment('a a', observe, 0);
     const { history } = builder;
     const events = listExecutions(history).map(({ key }, index) => {
       const time = -1e6 * getAgeMs(key);

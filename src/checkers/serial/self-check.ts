@@ -1,5 +1,5 @@
 /**
- * Tests whether the comparison would notice a lost call. The state before each call of the serial runs stands in for a schedule
+ * Tests whether the comparison would notice a lost call. The state before each call of the serial runs stands in for an experiment
  * that lost it, and every reproducible change of a masked value must then be reported as missing.
  */
 import { type Constant, intersect, isNear, MAX_AGE_DIFFERENCE_MS, subtract } from './constants.ts';

@@ -81,9 +81,9 @@ function check(fill: (builder: HistoryBuilder) => unknown, scope = {}) {
 test('a pass reports what was compared', () => {
   const verdict = check(
     (builder) => {
-      builder.addSchedule('a b', countCalls, 0, { isSequential: true });
-      builder.addSchedule('b a', countCalls, 0);
-      builder.addSchedule('a', countCalls, 0);
+      builder.addExperiment('a b', countCalls, 0, { isSequential: true });
+      builder.addExperiment('b a', countCalls, 0);
+      builder.addExperiment('a', countCalls, 0);
     },
     { atomic: {} },
   );
@@ -114,7 +114,7 @@ test('a pass reports what was compared', () => {
 
 test('a violation cites its difference', () => {
   expect(
-    check((builder) => builder.addSchedule('a b', () => ({ n: 1 })), { atomic: {} }),
+    check((builder) => builder.addExperiment('a b', () => ({ n: 1 })), { atomic: {} }),
   ).toMatchObject({
     valid: false,
     anomalies: [
@@ -130,7 +130,7 @@ test('a violation cites its difference', () => {
 
 test('a comparison without a race is unknown', () => {
   expect(checkSerial({ header: { hermes: 1 }, events: [], nemesis: [] })).toBeUndefined();
-  expect(check((builder) => builder.addSchedule('a', countCalls))).toMatchObject({
+  expect(check((builder) => builder.addExperiment('a', countCalls))).toMatchObject({
     valid: 'unknown',
     why: expect.stringContaining('No overlapping pair'),
   });
@@ -138,7 +138,7 @@ test('a comparison without a race is unknown', () => {
     why: 'Nothing was compared with serial runs, because of this.',
   });
   expect(
-    check((builder) => builder.addSchedule('a b', countCalls, 0, { isSequential: true })),
+    check((builder) => builder.addExperiment('a b', countCalls, 0, { isSequential: true })),
   ).toMatchObject({
     comparison: { subjects: [{ status: 'inconclusive', why: 'the calls never overlapped' }] },
   });

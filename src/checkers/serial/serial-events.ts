@@ -4,7 +4,7 @@
  */
 import type { Json } from '../../base/operation.ts';
 import type { History } from '../../history/event.ts';
-import type { PlannedCall, Schedule, Trace } from '../steps/step-events.ts';
+import type { PlannedCall, Experiment, Trace } from '../steps/step-events.ts';
 
 /** The type of the anomaly, and the reason of the unknown verdict if the test does not require atomicity. */
 export const NOT_ATOMIC = 'not-atomic';
@@ -32,7 +32,7 @@ export interface ComparisonScope {
 
 /** The value of the `comparison-end` event. */
 export interface ComparisonEnd {
-  /** The subject of each schedule that did not run, or did not reach its step. */
+  /** The subject of each experiment that did not run, or did not reach its step. */
   readonly omitted: readonly Subject[];
 }
 
@@ -60,8 +60,8 @@ export interface Execution {
   /** Whether the last call of a serial run made a durable write. It is absent if the relay did not see the call. */
   readonly hasWritten?: boolean;
   /** It is absent for a serial run. */
-  readonly schedule?: Schedule;
-  /** The write at which the schedule aims, without its parameters. For a commit, it is the transaction's first write. */
+  readonly schedule?: Experiment;
+  /** The write at which the experiment aims, without its parameters. For a commit, it is the transaction's first write. */
   readonly statement?: string;
   /** Set if the first call of a race had ended before the second one began. */
   readonly isSequential?: true;
@@ -74,23 +74,23 @@ export interface Execution {
 /** The start of the state of a key for which `observe` keeps throwing the same error. */
 export const OBSERVE_FAILED = 'observe failed: ';
 
-export type ScheduledExecution = Execution & { readonly schedule: Schedule };
+export type ScheduledExecution = Execution & { readonly schedule: Experiment };
 
 /** The `point` of a race that holds no step, and starts both calls together. */
 export const NO_POINT = '';
 
-export function isInterruption({ kind }: Schedule): boolean {
+export function isInterruption({ kind }: Experiment): boolean {
   return kind === 'kill' || kind === 'reset';
 }
 
 /** Returns whether the second call runs while the first one is held, instead of after its fault. */
-export function isConcurrent(schedule: Schedule): boolean {
-  return !isInterruption(schedule) || schedule.side === 'between';
+export function isConcurrent(experiment: Experiment): boolean {
+  return !isInterruption(experiment) || experiment.side === 'between';
 }
 
-export function getSubject(schedule: Schedule): Subject {
-  const { first, second } = schedule;
-  return isConcurrent(schedule) ? [first.action, second.action] : [first.action];
+export function getSubject(experiment: Experiment): Subject {
+  const { first, second } = experiment;
+  return isConcurrent(experiment) ? [first.action, second.action] : [first.action];
 }
 
 /** Returns the name by which reports and `except` refer to a subject. */

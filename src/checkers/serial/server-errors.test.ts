@@ -15,7 +15,7 @@ function checkRace(error: string, more: Partial<Execution>, serial = 'b a'): Ver
   }));
   const sequences = ['', 'a', 'b', 'a b', serial];
   builder.addSerial(countCalls, sequences);
-  builder.addSchedule('a? b', countCalls, 2, more);
+  builder.addExperiment('a? b', countCalls, 2, more);
   builder.addSerial(countCalls, sequences);
   return checkSerial(builder.history)!;
 }

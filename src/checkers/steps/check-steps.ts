@@ -1,4 +1,4 @@
-/** Adds the recorded steps to the evidence of a verdict, and rejects a pass that rests on no schedule. */
+/** Adds the recorded steps to the evidence of a verdict, and rejects a pass that rests on no experiment. */
 import type { History } from '../../history/event.ts';
 import type { Anomaly, Verdict } from '../verdict.ts';
 import { findCoverage, type Trace } from './step-events.ts';
@@ -10,7 +10,7 @@ export function withSteps(verdict: Verdict, history: History): Verdict {
   // The comparison with serial runs rejects an empty pass itself, and can race calls without a relay.
   if (verdict.comparison !== undefined) return verdict;
   const { resets = 0, kills = 0 } = coverage?.traps ?? {};
-  // The replay of a trap has no schedules. Otherwise, a trap may have met nothing but observations.
+  // The replay of a trigger has no experiments. Otherwise, a trigger may have met nothing but observations.
   const isReplayed = resets + kills > 0 && coverage?.isReplay === true;
   const isCovered =
     isReplayed || Object.values(coverage?.schedules ?? {}).some(({ covered }) => covered > 0);
@@ -20,14 +20,14 @@ export function withSteps(verdict: Verdict, history: History): Verdict {
   return { checker, operations, keys, valid: 'unknown', reason: 'nothing-to-check', why };
 }
 
-/** An anomaly without a key, such as a crash, gets the schedule or the trap that ended the phase. */
+/** An anomaly without a key, such as a crash, gets the experiment or the trigger that ended the phase. */
 function withTrace(anomaly: Anomaly, history: History): Anomaly {
   const key = anomaly.key ?? findCoverage(history)?.lastKey;
   const event = history.observer?.find((each) => each.f === 'trace' && each.key === key);
   if (event === undefined || anomaly.detail?.['trace'] !== undefined) return anomaly;
   const trace = event.value as Trace;
   const observedNs = Number(anomaly.detail?.['observedNs'] ?? Infinity);
-  // A key may already have had its last state when a trap lost the work that would have changed it.
+  // A key may already have had its last state when a trigger lost the work that would have changed it.
   const lines = trace.lines.filter(
     ({ timeNs }) => trace.traps !== undefined || timeNs <= observedNs,
   );

@@ -1,15 +1,15 @@
 /**
  * Defines how a history records the steps of an application. A *step* is one request of a service to a dependency, with its
- * reply, and a *schedule* disturbs one step of one call. A *trap* disturbs the next step of a given shape, in any call.
+ * reply, and an *experiment* disturbs one step of one call. A *trigger* disturbs the next step of a given shape, in any call.
  */
 import type { Json } from '../../base/operation.ts';
 import type { History } from '../../history/event.ts';
 
-export const SCHEDULE_KINDS = ['race', 'reset', 'kill', 'stall'] as const;
-export type ScheduleKind = (typeof SCHEDULE_KINDS)[number];
+export const EXPERIMENT_KINDS = ['race', 'reset', 'kill', 'stall'] as const;
+export type ExperimentKind = (typeof EXPERIMENT_KINDS)[number];
 
-/** The calls of schedules have processes from this number on, which no client of the load reaches. */
-export const FIRST_SCHEDULE_PROCESS = 1_000_000;
+/** The calls of experiments have processes from this number on, which no client of the load reaches. */
+export const FIRST_EXPERIMENT_PROCESS = 1_000_000;
 
 export type PlannedCall = { readonly action: string; readonly input: Json };
 
@@ -21,8 +21,8 @@ export type Scenario = {
   readonly second: PlannedCall;
 };
 
-export type Schedule = Scenario & {
-  readonly kind: ScheduleKind;
+export type Experiment = Scenario & {
+  readonly kind: ExperimentKind;
   /** The step, as its services, its shape and its number among equal ones. With `idle`, it is a dependency. */
   readonly point: string;
   /**
@@ -35,7 +35,7 @@ export type Schedule = Scenario & {
   readonly exhaustsPool?: true;
 };
 
-export type Trap = {
+export type Trigger = {
   readonly kind: 'reset' | 'kill';
   /** The services and the shape of the request. */
   readonly point: string;
@@ -66,7 +66,7 @@ export type TraceLine = {
   | { readonly type: 'fault'; readonly text: string; readonly step?: StepText }
 );
 
-/** The value of a `trace` event, which lists what happened to its key. One without a key shows the last trap. */
+/** The value of a `trace` event, which lists what happened to its key. One without a key shows the last trigger. */
 export type Trace = {
   /** The key as the test's functions received it. */
   readonly name: string;
@@ -74,41 +74,41 @@ export type Trace = {
   /** The members of the state that are wrong. A shortened statement keeps the columns with these names. */
   readonly fields?: readonly string[];
   /** It is absent for a key of the random phase, and for one that was not disturbed. */
-  readonly schedule?: Schedule;
-  /** The traps that the key met before it failed. */
-  readonly traps?: readonly Trap[];
-  /** Whether one of the trapped requests mentioned the key. */
+  readonly schedule?: Experiment;
+  /** The triggers that the key met before it failed. */
+  readonly traps?: readonly Trigger[];
+  /** Whether one of the triggering requests mentioned the key. */
   readonly isMentioned?: boolean;
-  /** How often the schedule was run again on other keys, and how many of those runs violated the same assertion. */
+  /** How often the experiment was run again on other keys, and how many of those runs violated the same assertion. */
   readonly replays?: { readonly runs: number; readonly failures: number };
 };
 
-/** The value of a `steps` event. The first one ends the schedules, and the last one describes the whole run. */
-export type ScheduleCoverage = {
-  /** For each kind, the schedules that are known, and those that reached their step and ended normally. */
-  readonly schedules: Readonly<Partial<Record<ScheduleKind, { total: number; covered: number }>>>;
+/** The value of a `steps` event. The first one ends the experiments, and the last one describes the whole run. */
+export type ExperimentCoverage = {
+  /** For each kind, the experiments that are known, and those that reached their step and ended normally. */
+  readonly schedules: Readonly<Partial<Record<ExperimentKind, { total: number; covered: number }>>>;
   /** The shapes of the requests and pushed messages that recurred, and those that no fault was aimed at. */
   readonly requests?: { readonly total: number; readonly undisturbed: readonly string[] };
-  /** The faults that traps have injected, and the requests that got too few resets to exhaust a pool. */
+  /** The faults that triggers have injected, and the requests that got too few resets to exhaust a pool. */
   readonly traps?: { readonly resets: number; readonly kills: number; readonly unrepeated: number };
   readonly dependencies: readonly string[];
   /** What the phase did not see or could not do, as clauses. */
   readonly gaps: readonly string[];
   /** Whether no random phase follows. */
   readonly isAlone: boolean;
-  /** Whether the run only repeats a stored schedule or trap. */
+  /** Whether the run only repeats a stored experiment or trigger. */
   readonly isReplay?: true;
-  /** The key of the schedule after which a service crashed or the actions kept failing. */
+  /** The key of the experiment after which a service crashed or the actions kept failing. */
   readonly lastKey?: number;
   /** When the first violation or suspect was shown, which precedes its replays. */
   readonly reportedNs?: number;
 };
 
-export function findCoverage({ observer }: History): ScheduleCoverage | undefined {
-  return observer?.findLast(({ f }) => f === 'steps')?.value as ScheduleCoverage | undefined;
+export function findCoverage({ observer }: History): ExperimentCoverage | undefined {
+  return observer?.findLast(({ f }) => f === 'steps')?.value as ExperimentCoverage | undefined;
 }
 
-/** Returns how clearly the trace of each key shows a cause: by a replayed schedule, by a trap at its own request, or by any. */
+/** Returns how clearly the trace of each key shows a cause: by a replayed experiment, by a trigger at its own request, or by any. */
 export function rankTraces({ observer = [] }: History): Map<unknown, number> {
   const rank = ({ replays, traps, isMentioned }: Trace): number => {
     if (replays !== undefined) return 3;
@@ -131,14 +131,14 @@ export function findTrace({
 }
 
 /** Returns the operations and faults of the random phase, with times that count from its start. */
-export function withoutSchedules(history: History): History {
+export function withoutExperiments(history: History): History {
   const startNs = history.observer?.find(({ f }) => f === 'steps')?.time ?? 0;
   const shift = <Event extends { readonly time: number }>(event: Event): Event => ({
     ...event,
     time: event.time - startNs,
   });
   const events = history.events
-    .filter(({ process }) => Number(process) < FIRST_SCHEDULE_PROCESS)
+    .filter(({ process }) => Number(process) < FIRST_EXPERIMENT_PROCESS)
     .map(shift);
   const nemesis = history.nemesis.map((event) => {
     const { endedNs } = event.value;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { cases } from '../../base/cases.case.ts';
 import { random } from '../../base/random.ts';
-import type { ScheduleCoverage, TraceLine } from './step-events.ts';
+import type { ExperimentCoverage, TraceLine } from './step-events.ts';
 import { shorten } from './shorten.ts';
 import { describeCoverage, selectLines } from './trace-text.ts';
 
@@ -81,7 +81,7 @@ test('a shortened statement keeps the field that is wrong, and not a timestamp',
 });
 
 test('the brief coverage keeps only the gaps that the user can close', () => {
-  const coverage: ScheduleCoverage = {
+  const coverage: ExperimentCoverage = {
     schedules: {},
     dependencies: [],
     isAlone: false,

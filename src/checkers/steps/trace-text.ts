@@ -1,12 +1,12 @@
-/** Formats the steps on a key, and the coverage of the schedules. */
+/** Formats the steps on a key, and the coverage of the experiments. */
 import { count, formatSeconds, joinList, plural } from '../../base/format.ts';
 import type {
-  ScheduleCoverage,
-  ScheduleKind,
+  ExperimentCoverage,
+  ExperimentKind,
   StepText,
   Trace,
   TraceLine,
-  Trap,
+  Trigger,
 } from './step-events.ts';
 import { listConflicts, type StepLine } from './conflicts.ts';
 import { shorten } from './shorten.ts';
@@ -21,7 +21,7 @@ const MAX_POINT_LENGTH = 80;
 const MAX_LISTED_REQUESTS = 3;
 /** The gaps that the time limit of any run leaves. */
 const OPTIONAL_GAP = /^[\d,]+ (?:optional |more sequence)/;
-const NOUNS: Readonly<Record<ScheduleKind, [string, string]>> = {
+const NOUNS: Readonly<Record<ExperimentKind, [string, string]>> = {
   race: ['race', 'races'],
   reset: ['reset', 'resets'],
   kill: ['crash', 'crashes'],
@@ -105,7 +105,7 @@ function describeLine(line: TraceLine, trace: Trace): string {
 }
 
 /** Returns a phrase such as `10 resets before "api → db BEGIN"`. */
-export function describeTrap({ kind, side, point }: Trap, times = 1): string {
+export function describeTrigger({ kind, side, point }: Trigger, times = 1): string {
   const faults = times === 1 ? `a ${NOUNS[kind][0]}` : plural(times, ...NOUNS[kind]);
   const isReply = side === 'reply' && !point.includes(' ← ');
   return `${faults} before ${isReply ? 'the reply to ' : ''}"${shorten(point, '', MAX_POINT_LENGTH)}"`;
@@ -113,7 +113,7 @@ export function describeTrap({ kind, side, point }: Trap, times = 1): string {
 
 export function formatReplays({ replays, traps }: Trace): string[] {
   if (traps !== undefined)
-    return ['', ...traps.map((trap) => `  trigger      ${describeTrap(trap)}`)];
+    return ['', ...traps.map((trigger) => `  trigger      ${describeTrigger(trigger)}`)];
   if (replays === undefined) return [];
   const { failures, runs } = replays;
   return ['', `  replayed     ${failures} of ${plural(runs, 'time')} with the same result`];
@@ -134,17 +134,17 @@ export function withoutParameters(trace: Trace): Trace {
 
 /**
  * Returns lines such as `46 of 46 races, 14 of 14 crashes, on db and redis`. A run that a failure has ended need not list the
- * requests. The brief form omits them and the optional schedules, which name nothing that the user could change.
+ * requests. The brief form omits them and the optional experiments, which name nothing that the user could change.
  */
 export function describeCoverage(
-  coverage: ScheduleCoverage,
+  coverage: ExperimentCoverage,
   listsRequests = true,
   isBrief = false,
 ): string[] {
   const { schedules, dependencies, gaps } = coverage;
   const counts = Object.entries(schedules).map(
     ([kind, { covered, total }]) =>
-      `${count(covered)} of ${plural(total, ...NOUNS[kind as ScheduleKind])}`,
+      `${count(covered)} of ${plural(total, ...NOUNS[kind as ExperimentKind])}`,
   );
   const covered = counts.length === 0 ? [] : [`${counts.join(', ')}, on ${joinList(dependencies)}`];
   const omissions = [
@@ -159,7 +159,7 @@ export function describeCoverage(
 }
 
 function describeRequests(
-  { requests, traps, isReplay }: ScheduleCoverage,
+  { requests, traps, isReplay }: ExperimentCoverage,
   countsRequests: boolean,
 ): string[] {
   const { total = 0, undisturbed = [] } = requests ?? {};
@@ -177,7 +177,7 @@ function describeRequests(
   ].filter((line) => line !== false);
 }
 
-function listUndisturbed({ requests, traps, isReplay }: ScheduleCoverage): string[] {
+function listUndisturbed({ requests, traps, isReplay }: ExperimentCoverage): string[] {
   if (requests === undefined || isReplay) return [];
   const listed = requests.undisturbed.slice(0, MAX_LISTED_REQUESTS);
   const others = requests.undisturbed.length - listed.length;

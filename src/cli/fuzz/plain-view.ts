@@ -184,7 +184,7 @@ export const PHASES = {
   done: 'done',
 } as const satisfies Record<Progress['phase'], string>;
 
-/** A test file may exceed its planned operations, because its schedules and traps add calls. */
+/** A test file may exceed its planned operations, because its experiments and triggers add calls. */
 export function formatInvoked(plan: Plan, progress: Progress): string {
   if (hasNoCommands(plan, progress)) return 'no commands';
   const { invoked } = progress.tally;

@@ -1,4 +1,4 @@
-/** The only source of time for schedules and traps, so that tests can run them in virtual time. */
+/** The only source of time for experiments and triggers, so that tests can run them in virtual time. */
 import { sleep } from '../../base/timers.ts';
 
 export interface Clock {

@@ -1,4 +1,4 @@
-/** A request or a reply on a relayed connection, as schedules and traps receive it. */
+/** A request or a reply on a relayed connection, as experiments and triggers receive it. */
 import { redact } from '../../base/secrets.ts';
 import type { Step } from './relay/link.ts';
 import { nameGroup } from './step-requirements.ts';

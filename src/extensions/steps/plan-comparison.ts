@@ -46,7 +46,7 @@ export function selectComparison(
   { comparison, steps }: Plan,
   test: Test,
 ): ComparisonPlan | undefined {
-  // The replay of a violated assertion repeats only its schedule or its traps.
+  // The replay of a violated assertion repeats only its experiment or its triggers.
   const isReplay = steps?.schedule !== undefined || steps?.traps?.only !== undefined;
   return test.observe === undefined || (isReplay && hasOwnChecks(test)) ? undefined : comparison;
 }

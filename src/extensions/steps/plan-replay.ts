@@ -26,7 +26,7 @@ function planDifferences(plan: Plan, { comparison }: Results): Plan | undefined 
   };
 }
 
-/** Repeats one schedule, the traps of a key, or the timed faults. */
+/** Repeats one experiment, the triggers of a key, or the timed faults. */
 function planViolation(plan: Plan, { anomalies, faults }: Results): Plan | undefined {
   const { steps: planned } = plan;
   if (planned === undefined) return undefined;
@@ -37,14 +37,14 @@ function planViolation(plan: Plan, { anomalies, faults }: Results): Plan | undef
   });
   const traces = anomalies.map(findTrace);
   const { schedule, replays, traps: only } = traces.find(namesFault) ?? {};
-  // A timed fault can damage the key of an earlier schedule too, so the whole plan is repeated unless replays rule that out.
+  // A timed fault can damage the key of an earlier experiment too, so the whole plan is repeated unless replays rule that out.
   const isCause = replays !== undefined || !faults.some(({ bitten }) => bitten);
   if (schedule !== undefined) return isCause ? planAlone({ schedule }) : undefined;
   if (traps && only) return planAlone({ budgetMs: 0, traps: { ...traps, only } });
   if (steps.isAlone) return undefined;
-  // If a key has met both a trap and a timed fault, either may be the cause.
-  const hasMetTrap = traces.some((trace) => trace?.lines.some(({ type }) => type === 'fault'));
-  return { ...plan, steps: { ...(hasMetTrap ? planned : steps), budgetMs: 0 } };
+  // If a key has met both a trigger and a timed fault, either may be the cause.
+  const hasMetTrigger = traces.some((trace) => trace?.lines.some(({ type }) => type === 'fault'));
+  return { ...plan, steps: { ...(hasMetTrigger ? planned : steps), budgetMs: 0 } };
 }
 
 function withoutTimedFaults({ untilHealed: _, ...plan }: Plan): Plan {

@@ -1,5 +1,5 @@
-/** Decides whether a test's run begins with the schedules of its steps, which kinds they have, and for how long. */
-import { SCHEDULE_KINDS, type ScheduleKind } from '../../checkers/steps/step-events.ts';
+/** Decides whether a test's run begins with the experiments of its steps, which kinds they have, and for how long. */
+import { EXPERIMENT_KINDS, type ExperimentKind } from '../../checkers/steps/step-events.ts';
 import { matchNodes } from '../../cluster/roles/scope.ts';
 import type { FaultKind } from '../../nemesis/fault.ts';
 import { listNodes } from '../../nemesis/groups.ts';
@@ -14,13 +14,13 @@ const WORD = 'steps';
 const BUDGET_MS = 20_000;
 /** Without a time limit, the crashes between two writes continue for this long. */
 export const LIMIT_MS = 180_000;
-/** The schedules precede the time that `--time-limit` gives to the load, and take at most this share of it. */
+/** The experiments precede the time that `--time-limit` gives to the load, and take at most this share of it. */
 const SHARE_OF_LIMIT = 1 / 3;
-const TRAPS_SHARE_OF_LIMIT = 1 / 5;
+const TRIGGERS_SHARE_OF_LIMIT = 1 / 5;
 const ALONE_BUDGET_MS = 3_600_000;
 const MIN_STALL_MS = 3000;
-/** The faults that allow each kind of schedule. A race needs none. */
-const FAULTS: Readonly<Record<Exclude<ScheduleKind, 'race'>, FaultKind>> = {
+/** The faults that allow each kind of experiment. A race needs none. */
+const FAULTS: Readonly<Record<Exclude<ExperimentKind, 'race'>, FaultKind>> = {
   reset: 'disconnect',
   kill: 'kill',
   stall: 'pause',
@@ -46,7 +46,7 @@ export function planSteps(plan: Plan, request: PlanRequest, test: Test): Plan {
   const { nemesis, timeLimitS, failoverS = 0, skipsOpening } = request;
   const isAlone = nemesis?.join() === WORD;
   const aimed = services.filter((service) => plan.services?.aimed.includes(service));
-  const selected = SCHEDULE_KINDS.map((kind) => {
+  const selected = EXPERIMENT_KINDS.map((kind) => {
     if (kind === 'race') return [kind, services];
     const named =
       nemesis === undefined || isAlone ? listFaulted(test, FAULTS[kind], plan) : undefined;
@@ -59,10 +59,10 @@ export function planSteps(plan: Plan, request: PlanRequest, test: Test): Plan {
     ? (limitMs ?? ALONE_BUDGET_MS)
     : Math.min(BUDGET_MS, SHARE_OF_LIMIT * (limitMs ?? Infinity));
   const isSkipped = skipsOpening === true && !isAlone;
-  const disturbed = Object.fromEntries(selected) as Record<ScheduleKind, string[]>;
-  const hasTraps = !isSkipped && disturbed.kill.length + disturbed.reset.length > 0;
-  const shareMs = limitMs && TRAPS_SHARE_OF_LIMIT * limitMs;
-  const trapsMs = isAlone ? (shareMs ?? LIMIT_MS) : Math.min(BUDGET_MS, shareMs ?? Infinity);
+  const disturbed = Object.fromEntries(selected) as Record<ExperimentKind, string[]>;
+  const hasTriggers = !isSkipped && disturbed.kill.length + disturbed.reset.length > 0;
+  const shareMs = limitMs && TRIGGERS_SHARE_OF_LIMIT * limitMs;
+  const triggersMs = isAlone ? (shareMs ?? LIMIT_MS) : Math.min(BUDGET_MS, shareMs ?? Infinity);
   const hasOwnRate = request.rate !== undefined;
   const steps = {
     budgetMs: isSkipped ? 0 : Math.round(budgetMs),
@@ -71,10 +71,10 @@ export function planSteps(plan: Plan, request: PlanRequest, test: Test): Plan {
     stallMs: Math.max(MIN_STALL_MS, Math.round(1500 * failoverS)),
     services: disturbed,
     isAlone,
-    ...(hasTraps && { traps: { budgetMs: Math.round(trapsMs), raisesLoad: !hasOwnRate } }),
+    ...(hasTriggers && { traps: { budgetMs: Math.round(triggersMs), raisesLoad: !hasOwnRate } }),
   };
   if (!isAlone) return { ...plan, steps };
-  // The load was planned for a run without faults, but it runs only for the traps.
+  // The load was planned for a run without faults, but it runs only for the triggers.
   const pacing = hasOwnRate ? plan.clients.pacing : { opsPerSecond: OPS_PER_SECOND };
   return { ...plan, steps, nemesis: [WORD], clients: { ...plan.clients, pacing } };
 }

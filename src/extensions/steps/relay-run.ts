@@ -8,8 +8,8 @@ import type { HistoryEvent } from '../../history/event.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { Injector, Roles, RunControls, RunExtension } from '../../runner/run/run-extension.ts';
 import type { TestRun } from '../test-file/test-run.ts';
-import type { DirectContext } from './schedules/direct-attempt.ts';
-import type { Permission } from './schedules/catalog.ts';
+import type { DirectContext } from './experiments/direct-attempt.ts';
+import type { Permission } from './experiments/catalog.ts';
 import { oweRelay } from './relay/bypass.ts';
 import { Link, type Route } from './relay/link.ts';
 import { RelayOutages } from './relay/outages.ts';
@@ -17,7 +17,7 @@ import type { Relay, RelayFactory, RelayOptions } from './relay/relay.ts';
 import { Services } from './services.ts';
 import { Tracer } from './tracer.ts';
 import { REAL_CLOCK } from './clock.ts';
-import type { AttemptContext } from './schedules/attempt.ts';
+import type { AttemptContext } from './experiments/attempt.ts';
 import { listOwedServices, listStepObligations, nameGroup } from './step-requirements.ts';
 import type { Obligation } from '../../runner/requirements/requirement.ts';
 
@@ -30,7 +30,7 @@ export class RelayRun implements RunExtension {
   readonly steps: StepsPlan;
   readonly tracer: Tracer;
   readonly services: Services;
-  /** Why no schedule can run, if that is so. */
+  /** Why no experiment can run, if that is so. */
   obstacle: string | undefined;
   readonly #plan: Plan;
   readonly #test: TestRun;
@@ -146,7 +146,7 @@ export class RelayRun implements RunExtension {
     return this.steps.services.race.some(this.#isWorker);
   }
 
-  /** Returns undefined if no schedule can run. */
+  /** Returns undefined if no experiment can run. */
   createContext(direct: DirectContext): AttemptContext | undefined {
     const { tracer, services, steps, obstacle } = this;
     if (obstacle !== undefined) return undefined;
@@ -155,7 +155,7 @@ export class RelayRun implements RunExtension {
     return { ...direct, tracer, services, stallMs, lateWork: new Map(), sharedSession };
   }
 
-  /** Describes the connections whose steps no schedule can reach. */
+  /** Describes the connections whose steps no experiment can reach. */
   listGaps(): string[] {
     const encrypted = this.tracer.listEncrypted();
     return [
@@ -191,7 +191,7 @@ export class RelayRun implements RunExtension {
     );
   };
 
-  /** A schedule aims at a step of any instance, so it is allowed only if every instance may get it. */
+  /** An experiment aims at a step of any instance, so it is allowed only if every instance may get it. */
   readonly allows: Permission = (kind, { from, to }) => {
     const { services } = this.steps;
     const instances = services.race.filter((service) => nameGroup(service) === nameGroup(from));

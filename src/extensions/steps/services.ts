@@ -1,4 +1,4 @@
-/** Kills and restarts the services of an application for schedules and traps, and measures the time that this takes. */
+/** Kills and restarts the services of an application for experiments and triggers, and measures the time that this takes. */
 import type { NodeName } from '../../base/operation.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { EXIT_GRACE_MS } from '../test-file/disturbances.ts';
@@ -67,7 +67,7 @@ export class Services {
     return isStarting ? this.#measure(confirmed) : confirmed;
   }
 
-  /** Waits until the schedules explain no further exit, so that they do not excuse a crash under the load. */
+  /** Waits until the experiments explain no further exit, so that they do not excuse a crash under the load. */
   async conclude(isCancelled: () => boolean): Promise<void> {
     const { application = [] } = this.#plan.services ?? {};
     const isOver = (): boolean =>

@@ -1,12 +1,12 @@
-/** Lists what the schedules of a run owe, and what they have shown. It is pure. */
+/** Lists what the experiments of a run owe, and what they have shown. It is pure. */
 import { joinList, plural } from '../../base/format.ts';
 import { nameStem } from '../../cluster/roles/evidence.ts';
 import type { Evidence, Obligation } from '../../runner/requirements/requirement.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 
-/** What the schedules have reached. The names are those of single instances. */
+/** What the experiments have reached. The names are those of single instances. */
 export interface Reach {
-  /** The services at either end of a step that a call has taken, and of one that a schedule has disturbed. */
+  /** The services at either end of a step that a call has taken, and of one that an experiment has disturbed. */
   readonly seen: readonly string[];
   readonly disturbed: readonly string[];
   /** The writes that follow another, and before which no crash has been tried. */
@@ -20,7 +20,7 @@ export interface Reach {
   readonly unlearnedActions: readonly string[];
 }
 
-const SCHEDULES = 'the essential experiments';
+const EXPERIMENTS = 'the essential experiments';
 const MORE_TIME = '--nemesis steps without --time-limit runs every experiment';
 const LONGER_LIMIT =
   'set a longer --time-limit; the triggered faults get a fifth of it, or 3 min without one';
@@ -50,9 +50,9 @@ export function listStepObligations(plan: StepsOfPlan, connected: readonly strin
     ? 'hermes relays only the connections without TLS whose addresses "env" names; list a service that no action uses in "spare"'
     : 'hermes relays only the TCP connections without TLS between services; list one that no action uses in "spare"';
   const common = { level: 'default', reason: 'nothing-to-check' } as const;
-  const schedules = {
+  const experiments = {
     ...common,
-    name: SCHEDULES,
+    name: EXPERIMENTS,
     problem:
       steps.services.kill.length > 0
         ? 'no crash between two writes was tried'
@@ -66,7 +66,7 @@ export function listStepObligations(plan: StepsOfPlan, connected: readonly strin
       problem: `no step of ${group} was disturbed`,
       remedy,
     })),
-    schedules,
+    experiments,
   ];
 }
 
@@ -93,7 +93,7 @@ export function listStepEvidence(reach: Reach, isAlone = false): Evidence[] {
       remedy: moreTime,
     })),
     {
-      name: SCHEDULES,
+      name: EXPERIMENTS,
       isMet: gaps.length === 0,
       problem: `the run left out ${joinList(gaps)}`,
       remedy: crashes > 0 ? crashRemedy : moreTime,

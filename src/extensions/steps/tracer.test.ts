@@ -88,7 +88,7 @@ test('the lookups of owners take a small share of the time, and no step gets a g
   expect(sim.nowMs()).toBeLessThan(1.2 * 100 * 4);
 });
 
-test('a schedule gets the owner of every connection', async () => {
+test('an experiment gets the owner of every connection', async () => {
   const sim = new Simulation();
   sim.tracer.attach(() => false);
   expect(await runJobs(sim)).toEqual(Array(100).fill('worker'));
@@ -116,8 +116,8 @@ test.each([
     await sim.observations.track(key, isLate ? fail : peek).catch(peek);
     await sim.run(sim.sendAll('api', 'TAKE key-0'));
   }
-  const kills = sim.tracer.shapes.listCandidates().filter(({ trap }) => trap.kind === 'kill');
-  expect(kills.map(({ trap }) => trap.point.replace(/.* /, '')).toSorted()).toEqual(expected);
+  const kills = sim.tracer.shapes.listCandidates().filter(({ trigger }) => trigger.kind === 'kill');
+  expect(kills.map(({ trigger }) => trigger.point.replace(/.* /, '')).toSorted()).toEqual(expected);
 });
 
 test('a worker whose writes name no key gets its crashes, although an observation is always in flight', async () => {
@@ -125,6 +125,6 @@ test('a worker whose writes name no key gets its crashes, although an observatio
   void sim.observations.track(1, () => new Promise(() => {}));
   for (let turn = 0; turn < 4; turn++)
     await sim.run(sim.sendAll('worker', 'CLAIM 7', 'FINISH 7').then(() => sim.sleep(300)));
-  const kills = sim.tracer.shapes.listCandidates().filter(({ trap }) => trap.kind === 'kill');
-  expect(kills.map(({ trap }) => trap.point.replace(/.* /, ''))).toContain('FINISH');
+  const kills = sim.tracer.shapes.listCandidates().filter(({ trigger }) => trigger.kind === 'kill');
+  expect(kills.map(({ trigger }) => trigger.point.replace(/.* /, ''))).toContain('FINISH');
 });

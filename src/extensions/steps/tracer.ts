@@ -1,4 +1,4 @@
-/** Receives the steps of all relayed connections, and files each under the schedule or the keys that it belongs to. */
+/** Receives the steps of all relayed connections, and files each under the experiment or the keys that it belongs to. */
 import { hideOpaqueValues } from '../../base/opaque-values.ts';
 import { redact } from '../../base/secrets.ts';
 import type { StepText, TraceLine } from '../../checkers/steps/step-events.ts';
@@ -7,7 +7,7 @@ import type { Link, LinkListener, Route, Step } from './relay/link.ts';
 import { OwnerLookups } from './relay/owner-lookups.ts';
 import type { Clock } from './clock.ts';
 import { beginsStep, limitText, type Message, nameShape } from './message.ts';
-import { ShapeCensus } from './traps/shape-census.ts';
+import { ShapeCensus } from './triggers/shape-census.ts';
 
 /** Returns whether it takes the message, which it may then hold, and must trace itself. */
 export type Claimant = (message: Message) => boolean;
@@ -77,7 +77,7 @@ export class Tracer implements LinkListener {
     return [...this.#inFlight.keys()];
   }
 
-  /** Offers every message to a schedule or a trap first, until the returned function is called. */
+  /** Offers every message to an experiment or a trigger first, until the returned function is called. */
   attach(claimant: Claimant): () => void {
     this.#claimant = claimant;
     return () => (this.#claimant = undefined);
@@ -166,7 +166,7 @@ export class Tracer implements LinkListener {
     this.owners.close(link);
   }
 
-  /** Only the displayed text hides values. Shapes must not change, because stored schedules name their steps by them. */
+  /** Only the displayed text hides values. Shapes must not change, because stored experiments name their steps by them. */
   #format(text: string, shape: string): string {
     const pieces = redact(text).split(this.#keyName);
     return limitText(

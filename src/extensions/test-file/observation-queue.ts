@@ -10,7 +10,7 @@ export function isObservation({ id }: Op): boolean {
 
 export interface ObservationTask {
   readonly key: number;
-  /** Whether a schedule or a trap waits for it, so that it precedes the others. */
+  /** Whether an experiment or a trigger waits for it, so that it precedes the others. */
   readonly isUrgent: boolean;
   /** Called just before the request is sent. If it returns false, the task is dropped. */
   begin(): boolean;

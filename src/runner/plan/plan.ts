@@ -1,9 +1,5 @@
 /** Everything that is needed to repeat a run, with every default written out. It is stored as `plan.json`. */
-import type {
-  Schedule as StepSchedule,
-  Trap,
-  ScheduleKind,
-} from '../../checkers/steps/step-events.ts';
+import type { Experiment, Trigger, ExperimentKind } from '../../checkers/steps/step-events.ts';
 import type { Mode } from '../../base/mode.ts';
 import type { NodeName, OpName } from '../../base/operation.ts';
 import type { Build, Upgrade } from '../../cluster/runtime.ts';
@@ -151,18 +147,18 @@ export interface Plan {
     readonly allowsOvertime?: boolean;
     readonly stallMs: number;
     /** The services that each kind of schedule may disturb. */
-    readonly services: Readonly<Record<ScheduleKind, readonly NodeName[]>>;
-    /** Whether the run has no timed faults, and so ends with the schedules and traps. */
+    readonly services: Readonly<Record<ExperimentKind, readonly NodeName[]>>;
+    /** Whether the run has no timed faults, and so ends with the experiments and triggers. */
     readonly isAlone: boolean;
     /** The schedule that has failed, which is then the only one. */
-    readonly schedule?: StepSchedule;
+    readonly schedule?: Experiment;
     /** If set, the requests that the schedules have not reached get their faults under the load. */
     readonly traps?: {
       readonly budgetMs: number;
-      /** Whether the load may exceed its rate while a trap is set. */
+      /** Whether the load may exceed its rate while a trigger is set. */
       readonly raisesLoad: boolean;
-      /** The traps that have failed, which are then the only ones. */
-      readonly only?: readonly Trap[];
+      /** The triggers that have failed, which are then the only ones. */
+      readonly only?: readonly Trigger[];
     };
   };
   /** If set, the run begins by comparing the concurrent and interrupted calls of a test with serial runs. */
@@ -175,7 +171,7 @@ export interface Plan {
     /** The share of the pairs that this run tries. */
     readonly shard?: { readonly part: number; readonly of: number };
     /** The schedules that have shown differences, whose calls are then the only ones. */
-    readonly schedules?: readonly StepSchedule[];
+    readonly schedules?: readonly Experiment[];
   };
   readonly ops: number;
   /** If set, the load ends with the faults once it has this many operations. */

@@ -9,7 +9,7 @@ import { basename, join } from 'node:path';
 import { given } from '../../base/given.ts';
 import { UserError } from '../../base/user-error.ts';
 import { selectBySignature } from '../../checkers/signature.ts';
-import { withoutSchedules } from '../../checkers/steps/step-events.ts';
+import { withoutExperiments } from '../../checkers/steps/step-events.ts';
 import { readHistory } from '../../history/read.ts';
 import { replaceDirectory } from '../../history/replace-directory.ts';
 import { runDirectory } from '../../history/store.ts';
@@ -35,7 +35,7 @@ export async function shrinkRun(request: ShrinkRequest): Promise<ShrinkResult> {
       `${directory.dir} has no invalid verdict, so there is nothing to shrink.`,
       'Check it with hermes check, or record an invalid run with hermes fuzz --bug read-while-invalid.',
     );
-  const history = withoutSchedules((await readHistory(directory.history)).history);
+  const history = withoutExperiments((await readHistory(directory.history)).history);
   const { events, nemesis } = history;
   const plan = withRecordedFaults(stored, nemesis);
   const first = makeExplicit(plan, events);

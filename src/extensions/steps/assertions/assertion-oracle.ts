@@ -1,17 +1,17 @@
-/** Checks the keys of the schedules by the assertions of the test, and ends the search at the first violation. */
+/** Checks the keys of the experiments by the assertions of the test, and ends the search at the first violation. */
 import { plural } from '../../../base/format.ts';
 import { given } from '../../../base/given.ts';
 import { NO_POINT } from '../../../checkers/serial/serial-events.ts';
-import type { ScheduleKind, Trace } from '../../../checkers/steps/step-events.ts';
+import type { ExperimentKind, Trace } from '../../../checkers/steps/step-events.ts';
 import { type Budget, GRACE_MS } from '../budget.ts';
 import { awaitUnless, poll } from '../clock.ts';
-import type { AttemptContext } from '../schedules/attempt.ts';
-import type { Task } from '../schedules/catalog.ts';
-import { Executor, type ExecutorOptions } from '../schedules/executor.ts';
-import type { Oracle } from '../schedules/oracle.ts';
-import type { Performed } from '../schedules/performed.ts';
-import type { Round } from '../schedules/rounds.ts';
-import { SerialRuns } from '../schedules/serial-runs.ts';
+import type { AttemptContext } from '../experiments/attempt.ts';
+import type { Task } from '../experiments/catalog.ts';
+import { Executor, type ExecutorOptions } from '../experiments/executor.ts';
+import type { Oracle } from '../experiments/oracle.ts';
+import type { Performed } from '../experiments/performed.ts';
+import type { Round } from '../experiments/rounds.ts';
+import { SerialRuns } from '../experiments/serial-runs.ts';
 import { Confirmation, type ConfirmationOptions } from './confirmation.ts';
 import { SUSPECT_MS, WatchList } from './watch-list.ts';
 
@@ -19,7 +19,7 @@ export interface AssertionOracleOptions
   extends ConfirmationOptions, Pick<ExecutorOptions, 'direct' | 'random'> {
   readonly rounds: readonly Round[];
   readonly budget: Budget;
-  /** Whether the run repeats a stored schedule, which needs the steps of its call however long they take. */
+  /** Whether the run repeats a stored experiment, which needs the steps of its call however long they take. */
   readonly isReplay: boolean;
 }
 
@@ -66,7 +66,7 @@ export class AssertionOracle implements Oracle {
       clock: relay.clock,
       perform: async (calls, isSwapped) => {
         const run = ifCovered(await this.executor.runSerially(calls, isSwapped));
-        // The second instance may be a standby, and the schedules disturb the calls on the first one.
+        // The second instance may be a standby, and the experiments disturb the calls on the first one.
         return run ?? (isSwapped ? ifCovered(await this.executor.runSerially(calls)) : undefined);
       },
       isStopped: () => this.isOver || !(isReplay || budget.hasEssentialTime()),
@@ -112,13 +112,13 @@ export class AssertionOracle implements Oracle {
     return given({ schedule, replays: this.#confirmation.replays.get(key) });
   }
 
-  /** The load that follows starts far more calls together than the schedules could. */
+  /** The load that follows starts far more calls together than the experiments could. */
   accepts({ schedule }: Task): boolean {
     return schedule.point !== NO_POINT;
   }
 
   /** A restart may repair a key, so kills wait until each unsettled key has either settled or become a suspect. */
-  async awaitTurn(kind: ScheduleKind): Promise<void> {
+  async awaitTurn(kind: ExperimentKind): Promise<void> {
     if (kind !== 'kill') return;
     const { watchList } = this;
     if (!watchList.isThrottled || watchList.unobserved.length > 0) await this.observe();
@@ -135,7 +135,7 @@ export class AssertionOracle implements Oracle {
     if (schedule.kind === 'kill')
       for (const pending of this.watchList.listPending())
         this.#confirmation.interrupted.set(...pending);
-    return ifCovered(await this.executor.runSchedule(schedule));
+    return ifCovered(await this.executor.runExperiment(schedule));
   }
 
   async review(): Promise<void> {

@@ -1,13 +1,13 @@
-/** Replays the schedule of a violation or a suspect, and gives a suspect the whole settling time. */
+/** Replays the experiment of a violation or a suspect, and gives a suspect the whole settling time. */
 import { duration } from '../../../base/format.ts';
 import type { Trace } from '../../../checkers/steps/step-events.ts';
 import { GRACE_MS } from '../budget.ts';
 import { poll } from '../clock.ts';
-import type { Executor } from '../schedules/executor.ts';
-import { REPLAYS } from '../schedules/explorer.ts';
-import type { Performed } from '../schedules/performed.ts';
+import type { Executor } from '../experiments/executor.ts';
+import { REPLAYS } from '../experiments/explorer.ts';
+import type { Performed } from '../experiments/performed.ts';
 import type { KeyStatuses } from '../key-statuses.ts';
-import type { AttemptContext } from '../schedules/attempt.ts';
+import type { AttemptContext } from '../experiments/attempt.ts';
 import { SUSPECT_MS, type WatchList } from './watch-list.ts';
 
 export interface ConfirmationOptions {
@@ -54,7 +54,7 @@ export class Confirmation {
     this.#options = options;
   }
 
-  /** Returns whether the schedules must stop for an old suspect, which would otherwise not get its time before the limit. */
+  /** Returns whether the experiments must stop for an old suspect, which would otherwise not get its time before the limit. */
   isDue(): boolean {
     const { statuses, settleMs } = this.#options;
     const spareMs = this.#getWaitMs() - settleMs;
@@ -148,7 +148,7 @@ export class Confirmation {
     return isOverdue() || (listStuck().length === 0 && this.#getWaitMs() > 0);
   }
 
-  /** Returns the runs of an attempt's schedule that were covered or failed. All but the first leave `reservedMs` of the phase. */
+  /** Returns the runs of an attempt's experiment that were covered or failed. All but the first leave `reservedMs` of the phase. */
   async #replay(
     { schedule, key }: Performed,
     times: number,
@@ -160,7 +160,7 @@ export class Confirmation {
     for (let tries = 0; tries < 2 * times && replays.length < times; tries++) {
       const hasTime = this.#getWaitMs() > (replays.length > 0 ? reservedMs : 0);
       if (schedule === undefined || !this.#oracle.executor.canRun || !hasTime) break;
-      const attempt = await this.#oracle.executor.runSchedule(schedule);
+      const attempt = await this.#oracle.executor.runExperiment(schedule);
       if (attempt.isCovered || fails(attempt)) replays.push(attempt);
     }
     return replays;

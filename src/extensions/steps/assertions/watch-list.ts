@@ -1,8 +1,8 @@
-/** Keeps observing the keys of earlier schedules, so that no schedule has to wait until its key has settled. */
+/** Keeps observing the keys of earlier experiments, so that no experiment has to wait until its key has settled. */
 import { OBSERVERS } from '../../test-file/observation-queue.ts';
 import { awaitUnless, type Clock } from '../clock.ts';
 import type { KeyStatuses } from '../key-statuses.ts';
-import type { Performed } from '../schedules/performed.ts';
+import type { Performed } from '../experiments/performed.ts';
 
 /** A key becomes a suspect once an `eventually` assertion has been false for this long without any change. */
 export const SUSPECT_MS = 3000;
@@ -25,7 +25,7 @@ export class WatchList {
   readonly #suspectMs: number;
   readonly #isCancelled: () => boolean;
   readonly #watched = new Map<Performed, Times>();
-  /** After slow observations, the schedules get as much time before the next ones. */
+  /** After slow observations, the experiments get as much time before the next ones. */
   #resumeMs = 0;
 
   constructor(statuses: KeyStatuses, clock: Clock, settleMs: number, isCancelled: () => boolean) {

@@ -1,6 +1,6 @@
 /**
  * Decides when to look up the owner of a connection to a shared port. Each lookup blocks all relayed traffic for 10 ms or
- * more, so those that no schedule or trap needs get only a share of the time.
+ * more, so those that no experiment or trigger needs get only a share of the time.
  */
 import type { Clock } from '../clock.ts';
 import type { Link } from './link.ts';

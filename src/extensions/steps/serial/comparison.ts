@@ -16,9 +16,9 @@ import { getSettleMs } from '../../test-file/settling.ts';
 import type { TestRun } from '../../test-file/test-run.ts';
 import { drawInput, hasOwnChecks, listUsedActions } from '../../test-file/test-workload.ts';
 import type { ComparisonPlan } from '../plan-comparison.ts';
-import type { ExecutorOptions } from '../schedules/executor.ts';
-import type { Explorer } from '../schedules/explorer.ts';
-import { listActions, listComparedRounds, type Round } from '../schedules/rounds.ts';
+import type { ExecutorOptions } from '../experiments/executor.ts';
+import type { Explorer } from '../experiments/explorer.ts';
+import { listActions, listComparedRounds, type Round } from '../experiments/rounds.ts';
 import { SerialOracle } from './serial-oracle.ts';
 import { StateReader } from './state-reader.ts';
 
@@ -29,7 +29,7 @@ export interface ComparisonOptions extends ExecutorOptions {
   readonly hasWorkers: boolean;
   /** Shows a difference to the user. */
   report(lines: readonly string[]): void;
-  /** Runs the schedules with the oracle. */
+  /** Runs the experiments with the oracle. */
   explore(oracle: SerialOracle): Promise<Explorer>;
 }
 

@@ -16,7 +16,7 @@ import {
   type ScheduledExecution,
 } from '../../../checkers/serial/serial-events.ts';
 import { TOO_FEW_RUNS } from '../../../checkers/serial/serial-model.ts';
-import type { PlannedCall, ScheduleKind } from '../../../checkers/steps/step-events.ts';
+import type { PlannedCall, ExperimentKind } from '../../../checkers/steps/step-events.ts';
 import type { SettlingQueue } from './settling-queue.ts';
 
 export type Replayed = Pick<ScheduledExecution, 'key' | 'calls' | 'schedule' | 'statement'>;
@@ -27,7 +27,7 @@ export interface ConfirmerOptions {
   /** The second settling time of an interrupted call. */
   readonly repairMs: number;
   isStopped(): boolean;
-  /** Runs the schedule of an execution again, and queues its key. */
+  /** Runs the experiment of an execution again, and queues its key. */
   replay(execution: Replayed): Promise<void>;
   /** Performs further serial runs, and returns the key of the last one. */
   runControls(calls: readonly PlannedCall[], times: number): Promise<number | undefined>;
@@ -113,7 +113,7 @@ export class Confirmer {
   async advance(): Promise<void> {
     const { queue, replay, isStopped } = this.#options;
     const planned = this.#planBatches();
-    const select = (...kinds: ScheduleKind[]): Batch[] =>
+    const select = (...kinds: ExperimentKind[]): Batch[] =>
       planned.filter(({ execution }) => kinds.includes(execution.schedule.kind));
     const faults = queue.isEmpty ? [select('reset', 'stall'), select('kill')] : [];
     const batches = [select('race'), ...faults].find(({ length }) => length > 0) ?? [];
@@ -134,7 +134,7 @@ export class Confirmer {
     }
   }
 
-  /** Each order gets as many runs as the schedule, so that a rare random result is more likely to occur in a serial run. */
+  /** Each order gets as many runs as the experiment, so that a rare random result is more likely to occur in a serial run. */
   async #runControls({ confirmation, group, execution, size }: Batch): Promise<void> {
     const { runControls, queue, repairMs } = this.#options;
     const delayMs = isInterruption(execution.schedule) ? repairMs : undefined;

@@ -1,6 +1,6 @@
 /** An action that works only after another, as an update does after a creation, has to race from that state. It is pure. */
 import type { PlannedCall } from '../../../checkers/steps/step-events.ts';
-import { continueRound, listActions, listCalls, type Round } from '../schedules/rounds.ts';
+import { continueRound, listActions, listCalls, type Round } from '../experiments/rounds.ts';
 
 /** Returns whether the last of these calls worked in their serial runs, or undefined if those do not show it. */
 type Works = (calls: readonly PlannedCall[]) => boolean | undefined;

@@ -1,4 +1,4 @@
-/** Checks the keys of the schedules by comparing them with serial runs, once they have settled. */
+/** Checks the keys of the experiments by comparing them with serial runs, once they have settled. */
 import { plural } from '../../../base/format.ts';
 import { given } from '../../../base/given.ts';
 import { matchOrders } from '../../../checkers/serial/match-orders.ts';
@@ -11,18 +11,22 @@ import {
   isInterruption,
   nameSequence,
 } from '../../../checkers/serial/serial-events.ts';
-import type { PlannedCall, Schedule, ScheduleKind } from '../../../checkers/steps/step-events.ts';
+import type {
+  PlannedCall,
+  Experiment,
+  ExperimentKind,
+} from '../../../checkers/steps/step-events.ts';
 import { redactObservation } from '../../../history/redact-history.ts';
 import { Budget } from '../budget.ts';
-import { listLateSteps } from '../schedules/call-progress.ts';
-import type { AttributedStep } from '../schedules/call.ts';
-import type { Task } from '../schedules/catalog.ts';
-import { toCompleted } from '../schedules/completed-call.ts';
-import { Executor, type ExecutorOptions } from '../schedules/executor.ts';
-import type { Oracle } from '../schedules/oracle.ts';
-import type { Performed } from '../schedules/performed.ts';
-import type { Round } from '../schedules/rounds.ts';
-import { SerialRuns } from '../schedules/serial-runs.ts';
+import { listLateSteps } from '../experiments/call-progress.ts';
+import type { AttributedStep } from '../experiments/call.ts';
+import type { Task } from '../experiments/catalog.ts';
+import { toCompleted } from '../experiments/completed-call.ts';
+import { Executor, type ExecutorOptions } from '../experiments/executor.ts';
+import type { Oracle } from '../experiments/oracle.ts';
+import type { Performed } from '../experiments/performed.ts';
+import type { Round } from '../experiments/rounds.ts';
+import { SerialRuns } from '../experiments/serial-runs.ts';
 import { Confirmer, type ConfirmerOptions } from './confirmer.ts';
 import { Continuations } from './continuations.ts';
 import { type SettlingOptions, SettlingQueue } from './settling-queue.ts';
@@ -43,18 +47,18 @@ export interface SerialOracleOptions
 
 type Calls = readonly PlannedCall[];
 
-/** The optional schedules run only during this time, or a third of the budget. */
+/** The optional experiments run only during this time, or a third of the budget. */
 const OPTIONAL_MS = 20_000;
 /** The limit includes the waits, so it allows for this many settling times, which a turn of each kind needs. */
 const MIN_WAITS = 6;
 /** The last confirmations may take this much longer than the limit, and the last observations as long again once they are due. */
 const OVERTIME_MS = 60_000;
-/** A review of many suspects or large states is slow, so the schedules get this many times as long before the next one. */
+/** A review of many suspects or large states is slow, so the experiments get this many times as long before the next one. */
 const WORK_PER_REVIEW = 4;
 const RATE_LIMITED = /\b(?:HTTP|status(?: code)?) 429\b/i;
 const MIN_BACKOFF_MS = 100;
 const MAX_BACKOFF_MS = 3200;
-const FAULTS: readonly ScheduleKind[] = ['kill', 'reset', 'stall'];
+const FAULTS: readonly ExperimentKind[] = ['kill', 'reset', 'stall'];
 
 export class SerialOracle implements Oracle {
   readonly budget: Budget;
@@ -69,7 +73,7 @@ export class SerialOracle implements Oracle {
   readonly #byEffect = new Continuations((calls) => this.#changesState(calls));
   /** The sequences after which an action can succeed only once more. */
   readonly #limits = new Set<string>();
-  #lastKind: ScheduleKind = 'race';
+  #lastKind: ExperimentKind = 'race';
   #backoffMs = MIN_BACKOFF_MS;
   #nextReviewMs = 0;
   #isSettling = false;
@@ -89,7 +93,7 @@ export class SerialOracle implements Oracle {
         allowsOvertime: true,
       },
       clock,
-      // Like the restarts, the waits count only against the limit, or they would leave no time for optional schedules.
+      // Like the restarts, the waits count only against the limit, or they would leave no time for optional experiments.
       {
         get restartMs() {
           return (relay?.services.restartMs ?? 0) + queue.idleMs;
@@ -108,7 +112,7 @@ export class SerialOracle implements Oracle {
       queue,
       isStopped,
       replay: async ({ key, ...task }) => {
-        await this.#runSchedule(task, key);
+        await this.#runExperiment(task, key);
       },
       runControls: (calls, times) => this.#runControls(calls, times),
     });
@@ -150,7 +154,7 @@ export class SerialOracle implements Oracle {
     return !isInterruption(schedule) || !isExempt([schedule.first.action], exemptions);
   }
 
-  async awaitTurn(kind: ScheduleKind): Promise<void> {
+  async awaitTurn(kind: ExperimentKind): Promise<void> {
     const hasSuspects = kind !== this.#lastKind && this.#confirmer.hasBatches;
     if (kind !== 'race' && (hasSuspects || this.#queue.excludes(kind))) await this.conclude();
     this.#lastKind = kind;
@@ -163,7 +167,7 @@ export class SerialOracle implements Oracle {
       await this.serialRuns.ensure([...before, ...order]);
       if (kind === 'race') await this.review();
     }
-    return this.#runSchedule(task);
+    return this.#runExperiment(task);
   }
 
   /** This also replays the suspects of races. Those of faults wait for the end of their turn, so that they settle together. */
@@ -195,11 +199,11 @@ export class SerialOracle implements Oracle {
     this.#nextReviewMs = clock.nowMs() + WORK_PER_REVIEW * (clock.nowMs() - startMs);
   }
 
-  async #runSchedule(
+  async #runExperiment(
     { schedule, statement, isLate }: Pick<Task, 'schedule' | 'statement' | 'isLate'>,
     replayOf?: number,
   ): Promise<Performed | undefined> {
-    const attempt = await this.executor.runSchedule(schedule);
+    const attempt = await this.executor.runExperiment(schedule);
     await this.executor.recover();
     if ((await this.#ifComparable(attempt)) === undefined) return undefined;
     const execution = { ...this.#describe(attempt), schedule, ...given({ statement, replayOf }) };
@@ -221,9 +225,9 @@ export class SerialOracle implements Oracle {
    * its key already matches a serial run. The kills of a worker do not wait for each other's redeliveries.
    */
   async #listExcluded(
-    execution: Unobserved & { readonly schedule: Schedule },
+    execution: Unobserved & { readonly schedule: Experiment },
     isLate: boolean,
-  ): Promise<readonly ScheduleKind[]> {
+  ): Promise<readonly ExperimentKind[]> {
     const { schedule } = execution;
     if (schedule.kind === 'race') return FAULTS;
     if (schedule.kind !== 'kill') return ['kill'];
@@ -234,7 +238,7 @@ export class SerialOracle implements Oracle {
 
   #addSerialRun(run: Performed, ageMs: number): void {
     const late = listLateSteps(run.steps);
-    // A late step that the footprint has missed gets no schedule, so it must remain an unmet obligation.
+    // A late step that the footprint has missed gets no experiment, so it must remain an unmet obligation.
     this.#options.claimCrashes([
       ...run.steps.filter((step) => !late.includes(step)),
       ...this.serialRuns.listCommonSteps(run.calls),

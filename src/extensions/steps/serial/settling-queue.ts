@@ -2,7 +2,7 @@
 import { mapConcurrently } from '../../../base/map-concurrently.ts';
 import type { Comparator } from '../../../checkers/serial/comparator.ts';
 import type { Execution } from '../../../checkers/serial/serial-events.ts';
-import type { ScheduleKind, Trace, TraceLine } from '../../../checkers/steps/step-events.ts';
+import type { ExperimentKind, Trace, TraceLine } from '../../../checkers/steps/step-events.ts';
 import { redactObservation } from '../../../history/redact-history.ts';
 import type { RunControls } from '../../../runner/run/run-extension.ts';
 import { type Clock, poll } from '../clock.ts';
@@ -11,8 +11,8 @@ import type { StateReader, Unobserved } from './state-reader.ts';
 export interface SettlingKey {
   readonly execution: Unobserved;
   readonly lines: readonly TraceLine[];
-  /** The kinds of schedules that could repair or damage it while it settles. */
-  readonly excludes: readonly ScheduleKind[];
+  /** The kinds of experiments that could repair or damage it while it settles. */
+  readonly excludes: readonly ExperimentKind[];
 }
 
 export interface SettlingOptions {
@@ -51,7 +51,7 @@ export class SettlingQueue {
     return this.#pending.some((each) => each.key === key);
   }
 
-  excludes(kind: ScheduleKind): boolean {
+  excludes(kind: ExperimentKind): boolean {
     return this.#pending.some(({ key }) => this.#get(key).excludes.includes(kind));
   }
 

@@ -1,7 +1,7 @@
 /**
  * Builds `results.json`, which `hermes fuzz --json` also prints: the verdict and the metrics of one run, as plain data.
  */
-import type { ScheduleCoverage } from '../../../checkers/steps/step-events.ts';
+import type { ExperimentCoverage } from '../../../checkers/steps/step-events.ts';
 import type { NodeName } from '../../../base/operation.ts';
 import type { Verdict } from '../../../checkers/verdict.ts';
 import { countRaces } from '../../clients/count-races.ts';
@@ -153,7 +153,7 @@ export interface Results
   /** The fault metrics, aggregated by kind. */
   readonly faultKinds: readonly KindAvailability[];
   /** What the schedules of an application's steps have covered. */
-  readonly steps?: ScheduleCoverage;
+  readonly steps?: ExperimentCoverage;
   /** With `--nemesis steps`, how often each disk step was seen, and how often a node was crashed before it. */
   readonly diskSteps?: StepCoverage;
   /** For a pass, the faults that it left out, such as `restart of redis` or `clock`. */

@@ -1,11 +1,11 @@
 /**
- * The clients that make the calls of the schedules. Those in the slots 0 and 1 use different instances if there are several, and
+ * The clients that make the calls of the experiments. Those in the slots 0 and 1 use different instances if there are several, and
  * any further one uses the instance of the first.
  */
 import { outcomeFromError } from '../../../base/client-outcome.ts';
 import { WorkloadError } from '../../../base/client-error.ts';
 import { Definite, type Op, type Outcome } from '../../../base/operation.ts';
-import { FIRST_SCHEDULE_PROCESS } from '../../../checkers/steps/step-events.ts';
+import { FIRST_EXPERIMENT_PROCESS } from '../../../checkers/steps/step-events.ts';
 import type { Client } from '../../../cluster/target/client.ts';
 import type { NodeInfo } from '../../../cluster/target/node-info.ts';
 import type { RunControls } from '../../../runner/run/run-extension.ts';
@@ -20,7 +20,7 @@ export class Callers {
   readonly #processes = new Map<number, number>();
   readonly #failures = new Map<number, string>();
   #nextId: number;
-  #nextProcess = FIRST_SCHEDULE_PROCESS;
+  #nextProcess = FIRST_EXPERIMENT_PROCESS;
   #reservedIds: number[] = [];
   #isSwapped = false;
 

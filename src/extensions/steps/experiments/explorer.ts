@@ -1,10 +1,10 @@
-/** Learns the steps of each round and runs its schedules, until none is left, the time is up or the oracle ends the search. */
+/** Learns the steps of each round and runs its experiments, until none is left, the time is up or the oracle ends the search. */
 import { joinList, plural } from '../../../base/format.ts';
 import { MIN_SERIAL_RUNS } from '../../../checkers/serial/serial-model.ts';
 import type {
-  ScheduleCoverage,
-  Schedule,
-  ScheduleKind,
+  ExperimentCoverage,
+  Experiment,
+  ExperimentKind,
 } from '../../../checkers/steps/step-events.ts';
 import type { Reach } from '../step-requirements.ts';
 import { listEarlyRaces, listTasks, type Permission, type Task } from './catalog.ts';
@@ -24,10 +24,10 @@ export interface ExplorerOptions {
 type Work = Task | Round | Probe;
 
 /** A restart includes a reconnection, so a reset cannot repair what a kill has left, whereas a kill can repair a reset. */
-const TURNS: readonly ScheduleKind[] = ['race', 'kill', 'reset', 'stall'];
+const TURNS: readonly ExperimentKind[] = ['race', 'kill', 'reset', 'stall'];
 const MIN_TURN_MS = 2500;
 /** A turn may require a wait, so each lasts for a share of the time so far. Races find the most. */
-const TURN_SHARES: Readonly<Record<ScheduleKind, number>> = {
+const TURN_SHARES: Readonly<Record<ExperimentKind, number>> = {
   race: 1 / 2,
   kill: 1 / 4,
   reset: 1 / 4,
@@ -58,7 +58,7 @@ export class Explorer {
     return this.#oracle.activity ?? this.#activity;
   }
 
-  get coverage(): Pick<ScheduleCoverage, 'schedules' | 'dependencies' | 'gaps'> {
+  get coverage(): Pick<ExperimentCoverage, 'schedules' | 'dependencies' | 'gaps'> {
     const { rounds, executor, gaps } = this.#oracle;
     const { counts, dependencies, optional } = this.tasks;
     const stepless = [...this.#hasSteps].flatMap(([action, hasSteps]) => (hasSteps ? [] : action));
@@ -83,8 +83,8 @@ export class Explorer {
     return { ...this.tasks.reach, unlearnedActions };
   }
 
-  /** With a stored schedule, only that is repeated, unless the code has changed so that its step no longer occurs. */
-  async run(stored?: Schedule): Promise<void> {
+  /** With a stored experiment, only that is repeated, unless the code has changed so that its step no longer occurs. */
+  async run(stored?: Experiment): Promise<void> {
     const oracle = this.#oracle;
     if (stored !== undefined && (await this.#repeat(stored))) return oracle.conclude();
     do {
@@ -104,7 +104,7 @@ export class Explorer {
   }
 
   /** The steps of a round are learned in the turn of the races, which need them first. */
-  #findNext(kind: ScheduleKind): Work | undefined {
+  #findNext(kind: ExperimentKind): Work | undefined {
     const task = this.tasks.peek(kind);
     if (kind !== 'race' || task?.isOptional === false) return this.#select(task);
     this.#oracle.continueRounds?.(this.#begun);
@@ -128,10 +128,10 @@ export class Explorer {
   }
 
   /**
-   * Each action first gets one schedule of each kind, then each step one crash, and then each pair one race. Until then, any
-   * other schedules only fill a turn of the minimum length.
+   * Each action first gets one experiment of each kind, then each step one crash, and then each pair one race. Until then, any
+   * other experiments only fill a turn of the minimum length.
    */
-  #isTurnOver(kind: ScheduleKind, startMs: number): boolean {
+  #isTurnOver(kind: ExperimentKind, startMs: number): boolean {
     const { tasks } = this;
     const hasPairs = tasks.hasFirst('race', NEW_STEP);
     if (kind === 'race' ? hasPairs && this.#hasTimeForRaces() : tasks.hasFirst(kind)) return false;
@@ -144,7 +144,7 @@ export class Explorer {
     );
   }
 
-  async #takeTurn(kind: ScheduleKind): Promise<void> {
+  async #takeTurn(kind: ExperimentKind): Promise<void> {
     const oracle = this.#oracle;
     // The wait for the turn is no part of it.
     if (this.#findNext(kind) !== undefined) await oracle.awaitTurn(kind);
@@ -218,7 +218,7 @@ export class Explorer {
     (task.route === undefined || this.#options.allows(task.schedule.kind, task.route));
 
   /** Returns false if no run has reached the step. */
-  async #repeat(schedule: Schedule): Promise<boolean> {
+  async #repeat(schedule: Experiment): Promise<boolean> {
     const oracle = this.#oracle;
     await this.#learn(oracle.rounds[0] as Round);
     this.#activity = 'replaying the stored experiment';

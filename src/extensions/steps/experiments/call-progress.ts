@@ -10,10 +10,10 @@ export interface LateWork {
   readonly lastPoint: string | undefined;
 }
 
-/** An attempt either learns the steps of a call, or has yet to reach the step of its schedule, or has disturbed it. */
+/** An attempt either learns the steps of a call, or has yet to reach the step of its experiment, or has disturbed it. */
 export type AttemptPhase = 'learning' | 'approaching' | 'disturbed';
 
-/** Background work that begins later than this is left to the traps. */
+/** Background work that begins later than this is left to the triggers. */
 export const MAX_GAP_MS = 5000;
 /** A call is taken for blocked after this time without progress, in addition to twice its serial duration. */
 export const BLOCKED_MS = 1000;

@@ -1,5 +1,5 @@
 /**
- * Decides which call on a key a step belongs to. It is pure. Only the step that a schedule aims at is ever held, so a wrong
+ * Decides which call on a key a step belongs to. It is pure. Only the step that an experiment aims at is ever held, so a wrong
  * decision can cost coverage, but cannot block the application.
  */
 import { nameGroup } from '../step-requirements.ts';

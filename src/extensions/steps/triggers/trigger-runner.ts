@@ -1,26 +1,26 @@
-/** Sets traps under the ordinary load, one fault at a time, and requires the application to recover from each. */
-import type { Trap } from '../../../checkers/steps/step-events.ts';
-import { describeTrap } from '../../../checkers/steps/trace-text.ts';
+/** Sets triggers under the ordinary load, one fault at a time, and requires the application to recover from each. */
+import type { Trigger } from '../../../checkers/steps/step-events.ts';
+import { describeTrigger } from '../../../checkers/steps/trace-text.ts';
 import { staggerSteps } from '../../../nemesis/step-coverage.ts';
 import { Budget, type TimeLimits } from '../budget.ts';
 import { poll } from '../clock.ts';
-import type { Permission } from '../schedules/catalog.ts';
+import type { Permission } from '../experiments/catalog.ts';
 import { nameGroup } from '../step-requirements.ts';
-import { type ArmedTrap, ArmedTraps, type Trip } from './armed-traps.ts';
+import { type ArmedTrigger, ArmedTriggers, type Trip } from './armed-triggers.ts';
 import type { Firing } from './firings.ts';
 import { type GateOptions, SettlingGate } from './settling-gate.ts';
-import { type Candidate, nameRoute, nameTrap } from './shape-census.ts';
-import { isRepeatable, KILL_PASS, type Pass, REPETITIONS, RESET_PASSES } from './trap-order.ts';
+import { type Candidate, nameRoute, nameTrigger } from './shape-census.ts';
+import { isRepeatable, KILL_PASS, type Pass, REPETITIONS, RESET_PASSES } from './trigger-order.ts';
 
-export interface TrapRunnerOptions extends GateOptions {
+export interface TriggerRunnerOptions extends GateOptions {
   readonly allows: Permission;
-  /** Whether the load may exceed its rate while a trap is set. */
+  /** Whether the load may exceed its rate while a trigger is set. */
   readonly raisesLoad: boolean;
 }
 
 /** A rare request has this much of a head start over the most frequent one. */
 const MAX_DELAY_MS = 200;
-/** How long a trap stays set, for a repetition, for the first reset of a read, and otherwise. */
+/** How long a trigger stays set, for a repetition, for the first reset of a read, and otherwise. */
 const REPETITION_WAIT_MS = 1500;
 const READ_WAIT_MS = 3000;
 const WAIT_MS = 10_000;
@@ -31,25 +31,25 @@ const KILLS_SHARE = 2 / 3;
 const REPLAYS = 3;
 const POLL_MS = 5;
 
-export class TrapRunner {
+export class TriggerRunner {
   readonly firings: Firing[] = [];
   readonly gate: SettlingGate;
   /** The firings from which the application has not recovered, if that is so. */
   unrecovered: readonly Firing[] | undefined;
   activity: string | undefined;
-  readonly #options: TrapRunnerOptions;
+  readonly #options: TriggerRunnerOptions;
   /** For each service, the instance on which the resets are repeated, because each instance has its own pool. */
   readonly #instances = new Map<string, string>();
   readonly #repetitions = new Map<string, number>();
   /** The routes on which one connection has carried the whole load. */
   readonly #unpooled = new Set<string>();
-  /** The traps that were set in vain, and those that were so for a repetition. */
+  /** The triggers that were set in vain, and those that were so for a repetition. */
   readonly #missed = new Set<string>();
   readonly #tooRare = new Set<string>();
   /** The time of the current turn, which includes its waits. A replay has no limit. */
   #turn: Budget;
 
-  constructor(options: TrapRunnerOptions) {
+  constructor(options: TriggerRunnerOptions) {
     this.#options = options;
     this.gate = new SettlingGate(options);
     this.#turn = new Budget({ budgetMs: Infinity }, options.clock, options.services);
@@ -59,7 +59,7 @@ export class TrapRunner {
     const { tracer, allows } = this.#options;
     return tracer.shapes
       .listCandidates()
-      .filter(({ trap, shape }) => allows(trap.kind, shape.route));
+      .filter(({ trigger, shape }) => allows(trigger.kind, shape.route));
   }
 
   /** The resets that have not been repeated often enough to exhaust a pool. */
@@ -87,10 +87,10 @@ export class TrapRunner {
     for (const [route, { length }] of links) if (length === 1) this.#unpooled.add(route);
   }
 
-  /** Sets the traps that are due, or only those that `isSelected` accepts. */
-  async run(isSelected: (trap: Trap) => boolean = () => true): Promise<void> {
-    if (!this.candidates.some(({ trap }) => isSelected(trap))) return;
-    // The first trap must not be blamed for what the load or a timed fault has done before it.
+  /** Sets the triggers that are due, or only those that `isSelected` accepts. */
+  async run(isSelected: (trigger: Trigger) => boolean = () => true): Promise<void> {
+    if (!this.candidates.some(({ trigger }) => isSelected(trigger))) return;
+    // The first trigger must not be blamed for what the load or a timed fault has done before it.
     await this.#settle();
     const earlier = this.firings.length;
     await this.#runPass(KILL_PASS, this.#turn.takeShare(KILLS_SHARE), isSelected);
@@ -102,34 +102,38 @@ export class TrapRunner {
     if (this.firings.length > earlier) await this.#conclude();
   }
 
-  /** Repeats stored traps. Returns false if the code has changed so that one of them no longer fires. */
-  async replay(traps: readonly Trap[]): Promise<boolean> {
-    for (const trap of traps) {
+  /** Repeats stored triggers. Returns false if the code has changed so that one of them no longer fires. */
+  async replay(triggers: readonly Trigger[]): Promise<boolean> {
+    for (const trigger of triggers) {
       const earlier = this.firings.length;
-      const times = isRepeatable({ trap }) ? REPETITIONS : REPLAYS;
+      const times = isRepeatable({ trigger }) ? REPETITIONS : REPLAYS;
       for (let i = 0; i < times && !this.#isOver(); i++) {
         await this.#settleBackgroundWork();
-        this.activity = `replaying ${describeTrap(trap)}`;
+        this.activity = `replaying ${describeTrigger(trigger)}`;
         const service = this.firings[earlier]?.service;
-        if (!(await this.#fire([{ trap, service, fromMs: 0 }], WAIT_MS))) break;
+        if (!(await this.#fire([{ trigger, service, fromMs: 0 }], WAIT_MS))) break;
       }
       await this.#confirmResets(earlier);
     }
     await this.#conclude();
-    const fired = new Set(this.firings.map(({ trap }) => nameTrap(trap)));
-    return this.#isOver() || traps.every((trap) => fired.has(nameTrap(trap)));
+    const fired = new Set(this.firings.map(({ trigger }) => nameTrigger(trigger)));
+    return this.#isOver() || triggers.every((trigger) => fired.has(nameTrigger(trigger)));
   }
 
   readonly #isOver = (): boolean =>
     this.#options.isStopped() || this.gate.quietSinceNs !== undefined || this.gate.isCutShort;
 
-  async #runPass(pass: Pass, budget: Budget, isSelected: (trap: Trap) => boolean): Promise<void> {
+  async #runPass(
+    pass: Pass,
+    budget: Budget,
+    isSelected: (trigger: Trigger) => boolean,
+  ): Promise<void> {
     const skipped = pass.repeats ? this.#tooRare : this.#missed;
     const isDue = (each: Candidate): boolean =>
-      isSelected(each.trap) &&
-      !skipped.has(nameTrap(each.trap)) &&
+      isSelected(each.trigger) &&
+      !skipped.has(nameTrigger(each.trigger)) &&
       (!pass.repeats || this.#needsRepetition(each));
-    // A trap is set only if its keys are likely to settle in the time that is left.
+    // A trigger is set only if its keys are likely to settle in the time that is left.
     const hasTime = (): boolean =>
       !this.#isOver() && pass.hasTime(budget) && this.#turn.waitMs > this.gate.longestMs;
     while (hasTime()) {
@@ -141,35 +145,35 @@ export class TrapRunner {
       const firstWaitMs = due.every(({ shape }) => shape.kind === 'read') ? READ_WAIT_MS : WAIT_MS;
       const waitMs = Math.min(pass.repeats ? REPETITION_WAIT_MS : firstWaitMs, budget.leftMs);
       if (!(await this.#fire(this.#arm(due, pass), waitMs)))
-        for (const { trap } of due) skipped.add(nameTrap(trap));
+        for (const { trigger } of due) skipped.add(nameTrigger(trigger));
     }
   }
 
-  #arm(due: readonly Candidate[], { repeats }: Pass): ArmedTrap[] {
+  #arm(due: readonly Candidate[], { repeats }: Pass): ArmedTrigger[] {
     const nowMs = this.#options.clock.nowMs();
     const delays = staggerSteps(
       due.map((each) => [each, each]),
       repeats ? 0 : MAX_DELAY_MS,
     );
-    return delays.map(([{ trap, shape }, delayMs]) => ({
-      trap,
+    return delays.map(([{ trigger, shape }, delayMs]) => ({
+      trigger,
       fromMs: nowMs + delayMs,
       service: repeats ? this.#instances.get(nameGroup(shape.route.from)) : undefined,
     }));
   }
 
-  /** Returns whether one of the traps has fired. */
-  async #fire(traps: readonly ArmedTrap[], waitMs: number): Promise<boolean> {
+  /** Returns whether one of the triggers has fired. */
+  async #fire(triggers: readonly ArmedTrigger[], waitMs: number): Promise<boolean> {
     const { tracer, services } = this.#options;
     if (this.#isOver()) return false;
-    const armed = new ArmedTraps(traps, tracer);
+    const armed = new ArmedTriggers(triggers, tracer);
     const detach = tracer.attach((message) => armed.take(message));
     await this.#waitUnderLoad(() => armed.trip !== undefined, waitMs);
     const { trip } = armed;
     if (trip === undefined) detach();
     else {
       const inject = (): Promise<void> =>
-        trip.trap.kind === 'kill' ? this.#kill(trip) : this.#reset(trip, armed);
+        trip.trigger.kind === 'kill' ? this.#kill(trip) : this.#reset(trip, armed);
       await services.disturb(inject).finally(detach);
     }
     return trip !== undefined;
@@ -185,11 +189,11 @@ export class TrapRunner {
   }
 
   /** The next reset waits until the same request has succeeded, so the last one before an outage is its cause. */
-  async #reset(trip: Trip, armed: ArmedTraps): Promise<void> {
+  async #reset(trip: Trip, armed: ArmedTriggers): Promise<void> {
     const { services } = this.#options;
-    const { trap, service, step } = trip;
+    const { trigger, service, step } = trip;
     const { exits } = services;
-    const name = nameTrap(trap);
+    const name = nameTrigger(trigger);
     this.#record(trip);
     step.link.break();
     armed.awaitRecurrence();
@@ -205,7 +209,7 @@ export class TrapRunner {
     const { tracer } = this.#options;
     const inFlight = tracer.keysInFlight;
     const recent = this.gate.takeFiring();
-    tracer.shapes.addFault(trip.trap, step);
+    tracer.shapes.addFault(trip.trigger, step);
     this.firings.push({ ...trip, inFlight, unsettled: [...inFlight, ...recent] });
   }
 
@@ -213,11 +217,11 @@ export class TrapRunner {
    * Each reset of a single connection stalls all calls until it is back, which only the writes are worth. A client that
    * multiplexes its calls on that connection has no pool to exhaust.
    */
-  #needsRepetition({ trap, shape: { kind, route } }: Candidate): boolean {
+  #needsRepetition({ trigger, shape: { kind, route } }: Candidate): boolean {
     const isSingle = this.#unpooled.has(nameRoute(route));
     if (isSingle && (kind === 'read' || this.#options.tracer.shapes.isMultiplexed(route)))
       return false;
-    return (this.#repetitions.get(nameTrap(trap)) ?? 0) < REPETITIONS;
+    return (this.#repetitions.get(nameTrigger(trigger)) ?? 0) < REPETITIONS;
   }
 
   /** One request may succeed again while another action keeps failing. */
@@ -231,17 +235,21 @@ export class TrapRunner {
   /** This stops the run if the application does not recover. */
   async #confirmRecovery(causes = this.firings.slice(-1)): Promise<void> {
     const { run, services } = this.#options;
-    const { trap } = this.firings.at(-1) as Firing;
-    const times = this.firings.filter((each) => nameTrap(each.trap) === nameTrap(trap)).length;
+    const { trigger } = this.firings.at(-1) as Firing;
+    const times = this.firings.filter(
+      (each) => nameTrigger(each.trigger) === nameTrigger(trigger),
+    ).length;
     const resume = run.load.pause();
     this.activity = 'waiting for the recovery';
-    const isOneTrap = causes.every((each) => nameTrap(each.trap) === nameTrap(trap));
-    const fault = isOneTrap ? describeTrap(trap, times) : `${causes.length} triggered resets`;
+    const isOneTrigger = causes.every((each) => nameTrigger(each.trigger) === nameTrigger(trigger));
+    const fault = isOneTrigger
+      ? describeTrigger(trigger, times)
+      : `${causes.length} triggered resets`;
     if (!(await services.confirmRecovery(fault))) this.unrecovered = causes;
     resume();
   }
 
-  /** Observes and retires the keys that have met a trap, so that no later fault is mistaken for the cause of a failure. */
+  /** Observes and retires the keys that have met a trigger, so that no later fault is mistaken for the cause of a failure. */
   async #conclude(): Promise<void> {
     for (const key of this.firings.flatMap(({ unsettled }) => unsettled))
       this.#options.run.keys.retire(key);

@@ -1,7 +1,7 @@
-/** Performs serial runs and schedules on fresh keys, one after another, and requires the application to recover from them. */
+/** Performs serial runs and experiments on fresh keys, one after another, and requires the application to recover from them. */
 import type { Random } from '../../../base/random.ts';
 import { NO_POINT } from '../../../checkers/serial/serial-events.ts';
-import type { PlannedCall, Schedule } from '../../../checkers/steps/step-events.ts';
+import type { PlannedCall, Experiment } from '../../../checkers/steps/step-events.ts';
 import { Attempt, type AttemptContext, type LoadCall } from './attempt.ts';
 import { DirectAttempt, type DirectContext } from './direct-attempt.ts';
 import type { Performed } from './performed.ts';
@@ -29,7 +29,7 @@ export class Executor {
   /** The key of the latest attempt that may have caused a crash, and that of the latest one with a fault. */
   lastKey: number | undefined;
   lastFaultKey = -1;
-  /** The key of the schedule after which the actions kept failing, if they did. */
+  /** The key of the experiment after which the actions kept failing, if they did. */
   unrecoveredKey: number | undefined;
   readonly #options: ExecutorOptions;
   #lastDisturbed: Performed | undefined;
@@ -46,8 +46,8 @@ export class Executor {
   }
 
   /**
-   * `isSwapped` exchanges the instances that get the calls, which shows what depends on the instance. Calls that come from a
-   * schedule keep the order of their ids.
+   * `isSwapped` exchanges the instances that get the calls, which shows what depends on the instance. Calls that come from an
+   * experiment keep the order of their ids.
    */
   async runSerially(
     calls: readonly (PlannedCall & { readonly id?: number })[],
@@ -69,7 +69,7 @@ export class Executor {
     );
   }
 
-  async runSchedule(schedule: Schedule): Promise<Performed> {
+  async runExperiment(schedule: Experiment): Promise<Performed> {
     const { direct, relay, random, isStopped, isCancelled = isStopped } = this.#options;
     // A restart would hide that an action has not recovered from another kind of fault.
     const hidesOutage = schedule.kind === 'kill' && this.#lastDisturbed?.schedule?.kind !== 'kill';
@@ -91,12 +91,12 @@ export class Executor {
     if (this.#unproven !== 'all' || !this.canRun) return;
     if (this.#checksMs < CHECKS_MS) return this.confirmRecovery();
     this.#unproven = 'others';
-    const { before, first } = (this.#lastDisturbed as Performed).schedule as Schedule;
+    const { before, first } = (this.#lastDisturbed as Performed).schedule as Experiment;
     const { calls } = await this.runSerially([...before, first]);
     if (calls[before.length]?.outcome?.type !== 'ok') await this.confirmRecovery();
   }
 
-  /** Waits until every action works again after the schedules so far. If one does not, this stops the run. */
+  /** Waits until every action works again after the experiments so far. If one does not, this stops the run. */
   async confirmRecovery(): Promise<void> {
     const { relay } = this.#options;
     if (relay === undefined || this.#unproven === undefined || !this.canRun) return;
@@ -106,15 +106,15 @@ export class Executor {
     this.#unproven = undefined;
     if (!(await services.confirmRecovery(`the ${schedule?.kind} in the experiment on key ${key}`)))
       this.unrecoveredKey = key;
-    // The background work of those calls would delay that of the next schedule.
+    // The background work of those calls would delay that of the next experiment.
     await clock.sleep(Math.max(0, ...Array.from(lateWork.values(), ({ gapMs }) => gapMs)));
     this.#checksMs += clock.nowMs() - services.restartMs - startMs;
   }
 
-  /** The slots 0 and 1 are those of the schedule's own calls. */
+  /** The slots 0 and 1 are those of the experiment's own calls. */
   async #prepareLoad(
     { tracer, services }: AttemptContext,
-    schedule: Schedule,
+    schedule: Experiment,
   ): Promise<LoadCall[]> {
     await services.revive();
     const prepared = Array.from({ length: LOAD_CALLS }, (_, i) =>

@@ -340,7 +340,7 @@ describe.each([
     expect(new Set(order)).toEqual(new Set(ALL_KINDS));
   });
 
-  test('many slow actions each get every kind of schedule before any gets a second', async () => {
+  test('many slow actions each get every kind of experiment before any gets a second', async () => {
     const sim = Object.assign(new Simulation(), { startupMs: 3000 });
     const tried: string[] = [];
     let action = '';
@@ -376,7 +376,7 @@ describe.each([
     expect(points.slice(0, 6).toSorted()).toEqual([...WRITES.slice(1), 'OWN']);
   });
 
-  test('no schedule follows one from which the application has not recovered', async () => {
+  test('no experiment follows one from which the application has not recovered', async () => {
     const sim = Object.assign(new Simulation(), { isServing: () => false });
     const { explorer } = await run(sim, { actions: { add: () => sim.sendAll('api', ...WRITES) } });
     expect(sim.kills).toEqual(['api']);
@@ -451,7 +451,7 @@ describe('the assertions', () => {
     if (isStuck) expect(sim.nowMs() - oracle.quietSinceNs! / 1e6).toBeGreaterThanOrEqual(60_000);
   });
 
-  test('slow schedules yield to a suspect in time for its whole settling time', async () => {
+  test('slow experiments yield to a suspect in time for its whole settling time', async () => {
     const sim = Object.assign(new Simulation(), { startupMs: 9000 });
     const jobs = createJobs(sim, Infinity);
     const other = () => sim.sendAll('api', ...WRITES);

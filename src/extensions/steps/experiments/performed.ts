@@ -1,6 +1,6 @@
 /** The record of the calls on one fresh key, which an oracle checks. */
 import type { Outcome } from '../../../base/operation.ts';
-import type { PlannedCall, Schedule, TraceLine } from '../../../checkers/steps/step-events.ts';
+import type { PlannedCall, Experiment, TraceLine } from '../../../checkers/steps/step-events.ts';
 import type { AttributedStep } from './call.ts';
 
 export interface PerformedCall extends PlannedCall {
@@ -15,7 +15,7 @@ export function hasFailure(calls: readonly PerformedCall[]): boolean {
 export interface Performed {
   readonly key: number;
   /** It is undefined for a serial run. */
-  readonly schedule: Schedule | undefined;
+  readonly schedule: Experiment | undefined;
   readonly calls: readonly PerformedCall[];
   /** The list keeps growing with the steps of background work. */
   readonly lines: readonly TraceLine[];

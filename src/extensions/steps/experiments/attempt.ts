@@ -1,10 +1,10 @@
-/** Runs one schedule, or one undisturbed call, on a fresh key. */
+/** Runs one experiment, or one undisturbed call, on a fresh key. */
 import { duration } from '../../../base/format.ts';
 import type { Op, Outcome, Value } from '../../../base/operation.ts';
 import type {
   PlannedCall,
   Scenario,
-  Schedule,
+  Experiment,
   TraceLine,
 } from '../../../checkers/steps/step-events.ts';
 import { type Clock, poll } from '../clock.ts';
@@ -77,7 +77,7 @@ const DELIVERY_MS = 20;
 
 export class Attempt implements Performed {
   readonly key: number;
-  readonly schedule: Schedule | undefined;
+  readonly schedule: Experiment | undefined;
   hasResponses = true;
   isReached = false;
   isQueued = false;
@@ -94,7 +94,7 @@ export class Attempt implements Performed {
   constructor(
     context: AttemptContext,
     isCancelled: () => boolean,
-    schedule?: Schedule,
+    schedule?: Experiment,
     loadCalls: readonly LoadCall[] = [],
   ) {
     this.#loadCalls = loadCalls;
@@ -161,7 +161,7 @@ export class Attempt implements Performed {
   }
 
   /** Holds the first call at its step while the second one runs. */
-  async #interleave(schedule: Schedule): Promise<void> {
+  async #interleave(schedule: Experiment): Promise<void> {
     const { clock, baselines, tracer } = this.#context;
     const baseline = baselines.get(schedule.second.action);
     const holdMs = MAX_HOLD_MS + HELD_DURATIONS * Math.ceil(baseline.longMs);
@@ -196,7 +196,7 @@ export class Attempt implements Performed {
     this.hasResponses &&= schedule.kind === 'reset' || (hasResponse(first) && hasResponse(second));
   }
 
-  async #injectFault(schedule: Schedule): Promise<void> {
+  async #injectFault(schedule: Experiment): Promise<void> {
     const { callers, services } = this.#context;
     if (schedule.side === 'between') {
       await this.#interleave(schedule);
@@ -223,7 +223,7 @@ export class Attempt implements Performed {
   }
 
   /** Kills the service or resets its connection while the step is held. */
-  async #interrupt(schedule: Schedule): Promise<Call | undefined> {
+  async #interrupt(schedule: Experiment): Promise<Call | undefined> {
     const tracker = this.#tracker;
     const [first, step] = await this.#runToStep(schedule, MAX_HOLD_MS);
     if (step === undefined) return undefined;
@@ -270,7 +270,7 @@ export class Attempt implements Performed {
     this.load = calls.map(({ performed }) => performed);
   }
 
-  async #resetIdle({ first, second, point }: Schedule): Promise<Call | undefined> {
+  async #resetIdle({ first, second, point }: Experiment): Promise<Call | undefined> {
     await this.#runAlone(first, 0);
     const links = this.#context.tracer.listLinks(({ to }) => nameGroup(to) === nameGroup(point));
     this.isReached = links.length > 0;
@@ -282,7 +282,7 @@ export class Attempt implements Performed {
   }
 
   /** Returns the first call, and the step at which it is held unless it has missed that. */
-  async #runToStep(schedule: Schedule, extraMs: number): Promise<[Call, Step | undefined]> {
+  async #runToStep(schedule: Experiment, extraMs: number): Promise<[Call, Step | undefined]> {
     const tracker = this.#tracker;
     const first = this.#begin(schedule.first, 0, extraMs);
     tracker.holdAt(first, schedule);

@@ -1,14 +1,14 @@
 /**
- * Derives the schedules of a round from the footprints of its calls, with the most promising ones first. Both oracles get
- * their schedules from here. It is pure.
+ * Derives the experiments of a round from the footprints of its calls, with the most promising ones first. Both oracles get
+ * their experiments from here. It is pure.
  */
 import { NO_POINT, nameSequence } from '../../../checkers/serial/serial-events.ts';
 import { isPlainInsert } from '../../../checkers/steps/shapes.ts';
 import type {
   PlannedCall,
   Scenario,
-  Schedule,
-  ScheduleKind,
+  Experiment,
+  ExperimentKind,
 } from '../../../checkers/steps/step-events.ts';
 import type { Route } from '../relay/link.ts';
 import {
@@ -25,7 +25,7 @@ import type { Pair, Round } from './rounds.ts';
 export interface Task {
   /** Tasks with the same name can show the same bugs. */
   readonly name: string;
-  readonly schedule: Schedule;
+  readonly schedule: Experiment;
   /** It is absent if no step is held. */
   readonly route?: Route;
   /** The first write of the transaction that is disturbed. */
@@ -38,7 +38,7 @@ export interface Task {
   readonly followsWrites?: boolean;
   /** Whether its step is background work. */
   readonly isLate?: boolean;
-  /** For a crash between two writes, the point by which traps know the second one. */
+  /** For a crash between two writes, the point by which triggers know the second one. */
   readonly crash?: string | undefined;
   /** The name of the race that is needed if the second call of this one is queued on the held connection. */
   readonly substitute?: string;
@@ -46,11 +46,11 @@ export interface Task {
 
 export type FindFootprint = (call: PlannedCall) => Footprint;
 
-/** Returns whether the user allows a kind of schedule on a route. */
-export type Permission = (kind: ScheduleKind, route: Route) => boolean;
+/** Returns whether the user allows a kind of experiment on a route. */
+export type Permission = (kind: ExperimentKind, route: Route) => boolean;
 
 /** Every pair gets this many races before any pair gets more. */
-const SCHEDULES_PER_TURN = 4;
+const EXPERIMENTS_PER_TURN = 4;
 const EARLY_RACES = 8;
 /** Without a step to hold, a race is a matter of chance. */
 const SIMULTANEOUS_ATTEMPTS = 20;
@@ -59,7 +59,7 @@ const DUPLICATE_UPDATE_WEIGHT = 0.25;
 /** A shorter pause between two statements leaves a driver no time to reconnect, and is common on a busy machine. */
 const LONG_PAUSE_MS = 100;
 
-/** The essential schedules precede the optional ones, some of which repeat them. */
+/** The essential experiments precede the optional ones, some of which repeat them. */
 export function listTasks(round: Round, find: FindFootprint): Task[] {
   const races = listRaces(round, find);
   const findAll: FindFootprint = (call) => {
@@ -101,7 +101,7 @@ function listRaces({ before, pairs }: Round, find: FindFootprint): Task[] {
     // Calls that write many tables are slower, and have a cycle by coincidence more often.
     const weight = cycle / Math.max(1, new Set([...listWritten(a), ...listWritten(b)]).size);
     return listRacesOfPair(before, pair, find).map((task, i) => {
-      const turn = Math.floor(i / SCHEDULES_PER_TURN);
+      const turn = Math.floor(i / EXPERIMENTS_PER_TURN);
       return { task, tier, turn, weight };
     });
   });
@@ -127,7 +127,7 @@ export function listEarlyRaces(round: Round, byAction: ReadonlyMap<string, Footp
 function listRacesOfPair(before: Round['before'], pair: Pair, find: FindFootprint): Task[] {
   const [a, b] = pair;
   const scenarios = listScenarios(before, pair);
-  // A trigger, a view or a cascade can hide a conflict, so the other pairs still get one schedule in each direction.
+  // A trigger, a view or a cascade can hide a conflict, so the other pairs still get one experiment in each direction.
   const limit = a.action === b.action || haveConflict(find(a), find(b)) ? Infinity : 1;
   const held = scenarios.map((scenario) => {
     const footprint = find(scenario.first);
@@ -137,7 +137,7 @@ function listRacesOfPair(before: Round['before'], pair: Pair, find: FindFootprin
   if (held.flat().length > 0) return interleave(held);
   return Array.from({ length: SIMULTANEOUS_ATTEMPTS }, (_, i) => {
     const scenario = scenarios[i % scenarios.length] as Scenario;
-    const schedule: Schedule = { ...scenario, kind: 'race', point: NO_POINT, side: 'request' };
+    const schedule: Experiment = { ...scenario, kind: 'race', point: NO_POINT, side: 'request' };
     return { name: `${nameRace(scenario, NO_POINT)} ${i}`, schedule };
   });
 }
@@ -159,7 +159,7 @@ function listFaults({ before, faulted }: Round, find: FindFootprint): Task[] {
     const footprint = find(call);
     const scenario = { before, first: call, second: call };
     return listCommits(footprint).flatMap((commit, i) => {
-      const create = (kind: ScheduleKind, side?: Schedule['side']): Task =>
+      const create = (kind: ExperimentKind, side?: Experiment['side']): Task =>
         createFault(kind, scenario, footprint, commit, side);
       return [
         ...(commit.isOneWay ? [] : [create('reset', 'reply')]),
@@ -186,7 +186,7 @@ function listIdleResets(scenario: Scenario, footprint: Footprint, commit: HoldPo
   const at = paused ?? earlier[0];
   if (at === undefined || at.isOneWay) return [];
   const task = createFault('reset', scenario, footprint, at, 'transaction');
-  // The background work of so many calls would delay the next schedules.
+  // The background work of so many calls would delay the next experiments.
   if (paused === undefined || footprint.steps.some(({ isLate }) => isLate)) return [task];
   return [{ ...task, schedule: { ...task.schedule, exhaustsPool: true } }];
 }
@@ -231,8 +231,12 @@ function listOtherFaults({ before, faulted }: Round, find: FindFootprint): Task[
   const byCall = faulted.map((first) => {
     const footprint = find(first);
     const commits = listCommits(footprint);
-    const create = (kind: ScheduleKind, at: HoldPoint, side?: Schedule['side'], second = first) =>
-      createFault(kind, { before, first, second }, footprint, at, side);
+    const create = (
+      kind: ExperimentKind,
+      at: HoldPoint,
+      side?: Experiment['side'],
+      second = first,
+    ) => createFault(kind, { before, first, second }, footprint, at, side);
     const last = [...new Map(commits.map((commit) => [commit.from, commit])).values()];
     return [
       ...last.filter(({ isOneWay }) => !isOneWay).map((at) => create('kill', at, 'reply')),
@@ -271,11 +275,11 @@ function nameRace({ before, first, second }: Scenario, point: string): string {
 
 /** A race depends on the inputs, but a fault is repeated for another input only if that leads to other writes. */
 function createFault(
-  kind: ScheduleKind,
+  kind: ExperimentKind,
   scenario: Scenario,
   footprint: Footprint,
   at: HoldPoint,
-  side?: Schedule['side'],
+  side?: Experiment['side'],
 ): Task {
   const task = describeTask(kind, scenario, footprint, at, side);
   const { first, second, point, side: held } = task.schedule;
@@ -285,11 +289,11 @@ function createFault(
 
 /** A poll is held at its reply, because its request belongs to no call. */
 function describeTask(
-  kind: ScheduleKind,
+  kind: ExperimentKind,
   scenario: Scenario,
   { steps, all }: Footprint,
   at: HoldPoint,
-  side: Schedule['side'] = at.isPolled ? 'reply' : 'request',
+  side: Experiment['side'] = at.isPolled ? 'reply' : 'request',
 ): Omit<Task, 'name'> {
   const { from, to, isLate } = at;
   const remaining = steps.slice(steps.indexOf(at));

@@ -1,5 +1,5 @@
-/** Records the calls of one attempt with their steps, and holds the step that its schedule aims at. */
-import type { Schedule, TraceLine } from '../../../checkers/steps/step-events.ts';
+/** Records the calls of one attempt with their steps, and holds the step that its experiment aims at. */
+import type { Experiment, TraceLine } from '../../../checkers/steps/step-events.ts';
 import type { Link, Step } from '../relay/link.ts';
 import type { Message } from '../message.ts';
 import type { Tracer } from '../tracer.ts';
@@ -9,7 +9,7 @@ import type { Call } from './call.ts';
 export class CallTracker implements AttemptState {
   readonly key: number;
   readonly calls: Call[] = [];
-  /** The step that the schedule has reached. */
+  /** The step that the experiment has reached. */
   reached: Step | undefined;
   isObserving = false;
   /** While this is set, no step is attributed, because a service is starting. */
@@ -19,11 +19,11 @@ export class CallTracker implements AttemptState {
   readonly #tracer: Tracer;
   readonly #owners = new Map<Step, Call>();
   readonly #transactions = new Map<Link, Call>();
-  /** Nothing in a BEGIN shows whose it is, so it is traced with the next step, and is left to the traps to disturb. */
+  /** Nothing in a BEGIN shows whose it is, so it is traced with the next step, and is left to the triggers to disturb. */
   readonly #begins = new Map<Link, TraceLine>();
   /** The requests that are being held, which enter the trace when they are forwarded. */
   readonly #unsent: Step[] = [];
-  #target: (Pick<Schedule, 'point' | 'side'> & { readonly call: Call }) | undefined;
+  #target: (Pick<Experiment, 'point' | 'side'> & { readonly call: Call }) | undefined;
   #held: Link | undefined;
 
   constructor(key: number, tracer: Tracer) {
@@ -43,7 +43,7 @@ export class CallTracker implements AttemptState {
     );
   }
 
-  holdAt(call: Call, { point, side }: Schedule): void {
+  holdAt(call: Call, { point, side }: Experiment): void {
     const followsReply = side === 'transaction' || side === 'between';
     this.#target = { call, point, side: followsReply ? 'reply' : side };
   }

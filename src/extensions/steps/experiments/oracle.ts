@@ -1,5 +1,5 @@
 /** What the explorer needs from whatever checks its keys: the assertions of a test, or its serial runs. */
-import type { ScheduleKind } from '../../../checkers/steps/step-events.ts';
+import type { ExperimentKind } from '../../../checkers/steps/step-events.ts';
 import type { Budget } from '../budget.ts';
 import type { Task } from './catalog.ts';
 import type { Executor } from './executor.ts';
@@ -13,7 +13,7 @@ export interface Oracle {
   readonly serialRuns: SerialRuns;
   /** The rounds that have not begun. The explorer removes the first, and the oracle may add more. */
   readonly rounds: Round[];
-  /** Whether no further schedule may run. */
+  /** Whether no further experiment may run. */
   readonly isOver: boolean;
   /** What the oracle is doing or has found, for the progress line. */
   readonly activity: string | undefined;
@@ -23,11 +23,11 @@ export interface Oracle {
   continueRounds?(begun: readonly Round[]): void;
   /** Receives the calls after which an action can succeed only once more. */
   addLimit?(before: Round['before']): void;
-  /** Returns whether it can check the result of a schedule. */
+  /** Returns whether it can check the result of an experiment. */
   accepts(task: Task): boolean;
-  /** Waits until a schedule of this kind cannot repair or damage a key that is being checked. */
-  awaitTurn(kind: ScheduleKind): Promise<void>;
-  /** Runs a schedule, and begins to check its key. Resolves with undefined if the schedule was not covered. */
+  /** Waits until an experiment of this kind cannot repair or damage a key that is being checked. */
+  awaitTurn(kind: ExperimentKind): Promise<void>;
+  /** Runs an experiment, and begins to check its key. Resolves with undefined if the experiment was not covered. */
   perform(task: Task): Promise<Performed | undefined>;
   /** Observes the keys that are due, without waiting for the others. */
   review(): Promise<void>;

@@ -1,5 +1,5 @@
-/** The traps of one run: their turns before and after the timed faults, and what they add to its coverage and traces. */
-import type { ScheduleCoverage, Trace, TraceLine } from '../../../checkers/steps/step-events.ts';
+/** The triggers of one run: their turns before and after the timed faults, and what they add to its coverage and traces. */
+import type { ExperimentCoverage, Trace, TraceLine } from '../../../checkers/steps/step-events.ts';
 import type { HistoryEvent } from '../../../history/event.ts';
 import type { Plan } from '../../../runner/plan/plan.ts';
 import type { RunControls } from '../../../runner/run/run-extension.ts';
@@ -7,34 +7,34 @@ import type { Progress } from '../../../runner/run/run-record.ts';
 import { LIMIT_MS } from '../plan-steps.ts';
 import type { Reach } from '../step-requirements.ts';
 import { describeFirings, findFirings, listDirectKeys } from './firings.ts';
-import { nameTrap } from './shape-census.ts';
-import { KILL_PASS } from './trap-order.ts';
-import { TrapRunner, type TrapRunnerOptions } from './trap-runner.ts';
+import { nameTrigger } from './shape-census.ts';
+import { KILL_PASS } from './trigger-order.ts';
+import { TriggerRunner, type TriggerRunnerOptions } from './trigger-runner.ts';
 
-type TrapsPlan = NonNullable<NonNullable<Plan['steps']>['traps']>;
+type TriggersPlan = NonNullable<NonNullable<Plan['steps']>['traps']>;
 
-export interface TrapPhaseOptions extends TrapRunnerOptions, TrapsPlan {
+export interface TriggerPhaseOptions extends TriggerRunnerOptions, TriggersPlan {
   readonly run: RunControls;
   readonly allowsOvertime: boolean | undefined;
 }
 
-/** How long the load runs before the first trap. Without timed faults, no later load can show further requests. */
+/** How long the load runs before the first trigger. Without timed faults, no later load can show further requests. */
 const CENSUS_MS = 1000;
 const ONLY_CENSUS_MS = 3000;
 
-export class TrapPhase {
+export class TriggerPhase {
   isActive = false;
   /** Whether the timed faults follow a wait that has been cut short. */
   isCutShort = false;
-  readonly #options: TrapPhaseOptions;
-  readonly #runner: TrapRunner;
-  /** The traps that were known at the end of the first turn. */
+  readonly #options: TriggerPhaseOptions;
+  readonly #runner: TriggerRunner;
+  /** The triggers that were known at the end of the first turn. */
   #known: ReadonlySet<string> | undefined;
   #wasStoppedInTurn = false;
 
-  constructor(options: TrapPhaseOptions) {
+  constructor(options: TriggerPhaseOptions) {
     this.#options = options;
-    this.#runner = new TrapRunner(options);
+    this.#runner = new TriggerRunner(options);
   }
 
   /** When the load ended, if a key has since had the whole settling time without settling. */
@@ -42,7 +42,7 @@ export class TrapPhase {
     return this.#runner.gate.quietSinceNs;
   }
 
-  /** The keys whose work a trap has interrupted. */
+  /** The keys whose work a trigger has interrupted. */
   get keys(): number[] {
     return this.#runner.firings.flatMap(listDirectKeys);
   }
@@ -54,9 +54,9 @@ export class TrapPhase {
     return { name: 'triggered faults', done, total: candidates.length, activity };
   }
 
-  get coverage(): NonNullable<ScheduleCoverage['traps']> {
+  get coverage(): NonNullable<ExperimentCoverage['traps']> {
     const { firings, unrepeated } = this.#runner;
-    const kills = firings.filter(({ trap }) => trap.kind === 'kill').length;
+    const kills = firings.filter(({ trigger }) => trigger.kind === 'kill').length;
     return {
       resets: firings.length - kills,
       kills,
@@ -80,23 +80,23 @@ export class TrapPhase {
       runner.startTurn({ budgetMs, limitMs, allowsOvertime });
       if (known === undefined)
         await runner.countShapes(run.plan.steps?.isAlone ? ONLY_CENSUS_MS : CENSUS_MS);
-      await runner.run((trap) => known?.has(nameTrap(trap)) !== true);
+      await runner.run((trigger) => known?.has(nameTrigger(trigger)) !== true);
     }
     if (known === undefined) this.isCutShort = runner.gate.isCutShort;
-    this.#known = new Set(runner.candidates.map(({ trap }) => nameTrap(trap)));
+    this.#known = new Set(runner.candidates.map(({ trigger }) => nameTrigger(trigger)));
     this.#wasStoppedInTurn =
       (isStopped() || this.quietSinceNs !== undefined) && runner.firings.length > earlier;
     this.isActive = false;
   }
 
-  /** Adds what the traps have reached, and what they have left out, to what the schedules have. */
+  /** Adds what the triggers have reached, and what they have left out, to what the experiments have. */
   extendReach(reach: Reach): Reach {
     const { candidates, firings } = this.#runner;
     const listEnds = (list: typeof candidates): string[] =>
       list.flatMap(({ shape }) => [shape.route.from, shape.route.to]);
-    const killed = firings.flatMap(({ trap }) => (trap.kind === 'kill' ? trap.point : []));
+    const killed = firings.flatMap(({ trigger }) => (trigger.kind === 'kill' ? trigger.point : []));
     const missed = reach.missedCrashes.filter((point) => !killed.includes(point));
-    const untried = candidates.filter(KILL_PASS.includes).map(({ trap }) => trap.point);
+    const untried = candidates.filter(KILL_PASS.includes).map(({ trigger }) => trigger.point);
     const undisturbed = new Set(this.#options.tracer.shapes.undisturbed);
     return {
       ...reach,
@@ -109,7 +109,7 @@ export class TrapPhase {
     };
   }
 
-  /** Adds the traps that a key has met to its steps. They count as the cause only if no timed fault came in between. */
+  /** Adds the triggers that a key has met to its steps. They count as the cause only if no timed fault came in between. */
   describeKey(key: number, lines: readonly TraceLine[]): Partial<Trace> {
     const { run, statuses } = this.#options;
     const status = statuses.get(key);
@@ -126,7 +126,7 @@ export class TrapPhase {
     return { ...described, isMentioned };
   }
 
-  /** Describes the trap after which the run was stopped, which explains a failure without a key, such as an outage. */
+  /** Describes the trigger after which the run was stopped, which explains a failure without a key, such as an outage. */
   describeLast(): Trace | undefined {
     const { firings, unrecovered = firings.slice(-1) } = this.#runner;
     const lines = firings.at(-1)?.lines ?? [];

@@ -9,7 +9,7 @@ export interface AttributedStep {
   readonly signature: string;
   /** The signature, and the number of the step among those of its call that have it. */
   readonly point: string;
-  /** The point by which traps know it, if it may make a change permanent. */
+  /** The point by which triggers know it, if it may make a change permanent. */
   readonly commit?: string | undefined;
   /** Whether only its reply showed whose it is, as when a worker polls for a job or is sent one. */
   readonly isPolled: boolean;

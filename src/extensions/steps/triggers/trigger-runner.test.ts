@@ -4,8 +4,8 @@ import type { HistoryEvent } from '../../../history/event.ts';
 import { GRACE_MS } from '../budget.ts';
 import { Simulation } from '../simulation.case.ts';
 import { findFirings } from './firings.ts';
-import { nameTrap } from './shape-census.ts';
-import { TrapRunner, type TrapRunnerOptions } from './trap-runner.ts';
+import { nameTrigger } from './shape-census.ts';
+import { TriggerRunner, type TriggerRunnerOptions } from './trigger-runner.ts';
 
 const LIMITS = { budgetMs: 20_000, limitMs: 180_000, allowsOvertime: true };
 
@@ -27,7 +27,7 @@ function startLoad(
     pauses += 1;
     return () => (pauses -= 1);
   };
-  const runner = new TrapRunner({
+  const runner = new TriggerRunner({
     run: { load: { pause, stopSurge() {} }, keys: { retire() {} }, nowNs: sim.tracer.nowNs },
     statuses: {
       hasEventually: pending !== undefined,
@@ -40,7 +40,7 @@ function startLoad(
     settleMs: 15_000,
     allows: (kind: string) => kinds.includes(kind),
     isStopped: () => sim.isStopped,
-  } as unknown as TrapRunnerOptions);
+  } as unknown as TriggerRunnerOptions);
   const call = async (key: number) => {
     const invocation = { key, type: 'invoke' } as HistoryEvent;
     runner.gate.take(invocation);
@@ -54,12 +54,12 @@ function startLoad(
   return runner;
 }
 
-async function runTraps(sim: Simulation, runner: TrapRunner, limits = LIMITS) {
+async function runTriggers(sim: Simulation, runner: TriggerRunner, limits = LIMITS) {
   await sim.run(sim.sleep(100));
   runner.startTurn(limits);
   await sim.run(runner.countShapes(1000));
   await sim.run(runner.run());
-  return runner.firings.map(({ trap }) => nameTrap(trap));
+  return runner.firings.map(({ trigger }) => nameTrigger(trigger));
 }
 
 test.each(['BEGIN', 'UPDATE', 'COMMIT'])(
@@ -77,7 +77,7 @@ test.each(['BEGIN', 'UPDATE', 'COMMIT'])(
           throw error;
         });
     });
-    const fired = await runTraps(sim, runner);
+    const fired = await runTriggers(sim, runner);
     expect([sim.isStopped, sim.kills]).toEqual([true, []]);
     expect(fired.at(-1)).toBe(`reset request api → db ${leaking}`);
     expect(sim.recoveries.at(-1)).toContain(`resets before "api → db ${leaking}"`);
@@ -97,7 +97,7 @@ test.each([
       const sent = sim.send(link, `SET key-${key}`);
       await Promise.all([sent, overlaps && sim.send(link, `SET key-${key + 1000}`)]);
     });
-    expect((await runTraps(sim, runner)).length > 20).toBe(!overlaps);
+    expect((await runTriggers(sim, runner)).length > 20).toBe(!overlaps);
   },
 );
 
@@ -107,7 +107,7 @@ test('kills come before the resets, and precede only a write that follows anothe
     await sim.sendAll('api', `GET key-${key}`, `PUSH key-${key}`);
     await sim.sendAll('worker', 'BEGIN', `CHARGE key-${key}`, 'COMMIT', 'BEGIN', 'SHIP', 'COMMIT');
   });
-  const fired = await runTraps(sim, runner);
+  const fired = await runTriggers(sim, runner);
   expect(fired.slice(0, 2).toSorted()).toEqual([
     'kill request worker → db COMMIT of CHARGE',
     'kill request worker → db COMMIT of SHIP',
@@ -124,7 +124,7 @@ test('a kill falls between two writes of the same shape', async () => {
     for (const amount of [-1, 1])
       await sim.send(link, `ADD key-${key} ${amount}`, () => String((balance += amount)));
   };
-  expect(await runTraps(sim, startLoad(sim, transfer, { kinds: ['kill'] }))).toContain(
+  expect(await runTriggers(sim, startLoad(sim, transfer, { kinds: ['kill'] }))).toContain(
     'kill reply worker → db ADD',
   );
   expect(balance).toBe(-1);
@@ -168,22 +168,22 @@ function startQueue(sim: Simulation, retries: boolean, kinds?: string[]) {
 }
 
 test.each(['reset', 'kill'])(
-  'a %s loses the job of a late worker, and no trap follows it',
+  'a %s loses the job of a late worker, and no trigger follows it',
   async (kind) => {
     const sim = new Simulation();
     const { runner, pending } = startQueue(sim, false, [kind]);
-    await runTraps(sim, runner);
+    await runTriggers(sim, runner);
     expect([pending.size, runner.gate.quietSinceNs]).toEqual([1, expect.any(Number)]);
     expect(findFirings(runner.firings, [...pending][0]!, {}).at(-1)).toBe(runner.firings.at(-1));
     expect(runner.firings.at(-1)?.service).toBe('worker');
-    expect(new Set(runner.firings.map(({ trap }) => trap.kind))).toEqual(new Set([kind]));
+    expect(new Set(runner.firings.map(({ trigger }) => trigger.kind))).toEqual(new Set([kind]));
   },
 );
 
-test('no job meets two traps, so that one retry suffices', async () => {
+test('no job meets two triggers, so that one retry suffices', async () => {
   const sim = new Simulation();
   const { runner, failures } = startQueue(sim, true);
-  expect(await runTraps(sim, runner)).toContain('kill reply worker → db POP');
+  expect(await runTriggers(sim, runner)).toContain('kill reply worker → db POP');
   expect(failures.length).toBeGreaterThan(20);
   expect(new Set(failures).size).toBe(failures.length);
   expect(runner.gate.quietSinceNs).toBeUndefined();
@@ -202,7 +202,7 @@ test.each([1, 2, 3, 4, 5, 6])(
       await sim.sendAll('api', `INSERT key-${key}`, `PUSH key-${key}`, `MARK key-${key}`);
     };
     const runner = startLoad(sim, action, { pending, observeMs: [0, 300, 14_000][seed % 3]! });
-    const fired = await runTraps(sim, runner, { ...LIMITS, limitMs: 60_000 });
+    const fired = await runTriggers(sim, runner, { ...LIMITS, limitMs: 60_000 });
     expect(sim.nowMs()).toBeLessThan(60_000 + GRACE_MS + 500);
     expect(runner.gate.quietSinceNs).toBeUndefined();
     if (seed % 3 === 2) expect(runner.gate.isCutShort).toBe(true);
@@ -213,28 +213,28 @@ test.each([1, 2, 3, 4, 5, 6])(
 test('a handshake is never interrupted, and is listed as undisturbed', async () => {
   const sim = new Simulation();
   const runner = startLoad(sim, () => sim.send(sim.createLink('api', 'db', false), 'HELLO'));
-  expect(await runTraps(sim, runner)).toEqual([]);
+  expect(await runTriggers(sim, runner)).toEqual([]);
   expect(sim.tracer.shapes.undisturbed).toMatchObject([{ point: 'api → db HELLO' }]);
 });
 
-test('a replay repeats only its trap, and reports one that no longer fires', async () => {
+test('a replay repeats only its trigger, and reports one that no longer fires', async () => {
   const replay = async (point: string) => {
     const sim = new Simulation();
     const runner = startLoad(sim, () => sim.sendAll('api', 'BEGIN', 'UPDATE', 'COMMIT'));
     const hasFired = await sim.run(runner.replay([{ kind: 'reset', side: 'request', point }]));
-    return [hasFired, runner.firings.map(({ trap }) => trap.point)];
+    return [hasFired, runner.firings.map(({ trigger }) => trigger.point)];
   };
   expect(await replay('api → db BEGIN')).toEqual([true, Array(21).fill('api → db BEGIN')]);
   expect(await replay('api → db LOCK')).toEqual([false, []]);
 });
 
-test('a replay reports a trap that no longer fires, even if another one does', async () => {
+test('a replay reports a trigger that no longer fires, even if another one does', async () => {
   const sim = new Simulation();
   const runner = startLoad(sim, () => sim.sendAll('api', 'UPDATE'));
-  const traps = ['api → db UPDATE', 'api → db LOCK'].map(
+  const triggers = ['api → db UPDATE', 'api → db LOCK'].map(
     (point) => ({ kind: 'kill', side: 'request', point }) as const,
   );
-  expect(await sim.run(runner.replay(traps))).toBe(false);
+  expect(await sim.run(runner.replay(triggers))).toBe(false);
 });
 
 test.each([
@@ -254,9 +254,9 @@ test.each([
   expect(runner.firings.map(({ mentioned }) => mentioned.length)).toEqual([1, 1, 1]);
 });
 
-test('the first trap is not blamed for the keys of the earlier load', async () => {
+test('the first trigger is not blamed for the keys of the earlier load', async () => {
   const sim = new Simulation();
   const runner = startLoad(sim, (key) => sim.sendAll('api', `UPDATE key-${key}`));
-  expect(await runTraps(sim, runner)).not.toEqual([]);
+  expect(await runTriggers(sim, runner)).not.toEqual([]);
   expect(findFirings(runner.firings, 0, {})).toEqual([]);
 });

@@ -1,10 +1,10 @@
-/** The record of a trap that has fired, and the choice of those that explain a failed key. It is pure. */
-import type { Trace, TraceLine, Trap } from '../../../checkers/steps/step-events.ts';
-import { nameTrap } from './shape-census.ts';
+/** The record of a trigger that has fired, and the choice of those that explain a failed key. It is pure. */
+import type { Trace, TraceLine, Trigger } from '../../../checkers/steps/step-events.ts';
+import { nameTrigger } from './shape-census.ts';
 import type { KeyStatus } from '../key-statuses.ts';
 
 export interface Firing {
-  readonly trap: Trap;
+  readonly trigger: Trigger;
   readonly service: string;
   readonly timeNs: number;
   /** The fault, between the steps that its service took before and after it. */
@@ -30,7 +30,7 @@ export function findFirings(
   return recent.length > 0 ? recent : selectRelated(earlier, key);
 }
 
-/** Returns the keys whose work a trap has most likely interrupted. */
+/** Returns the keys whose work a trigger has most likely interrupted. */
 export function listDirectKeys({ mentioned, inFlight }: Firing): readonly number[] {
   return mentioned.length > 0 ? mentioned : inFlight;
 }
@@ -49,6 +49,6 @@ export function describeFirings(
   const distinct = new Map(all.map((line) => [line.type === 'step' ? line.step : line, line]));
   return {
     lines: [...distinct.values()].toSorted((a, b) => a.timeNs - b.timeNs),
-    traps: [...new Map(firings.map(({ trap }) => [nameTrap(trap), trap])).values()],
+    traps: [...new Map(firings.map(({ trigger }) => [nameTrigger(trigger), trigger])).values()],
   };
 }

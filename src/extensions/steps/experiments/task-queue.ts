@@ -1,11 +1,11 @@
-/** Orders the schedules that are left, and keeps track of what the others have covered. It is pure. */
+/** Orders the experiments that are left, and keeps track of what the others have covered. It is pure. */
 import {
   getSubject,
   nameSubject,
   NO_POINT,
   type Subject,
 } from '../../../checkers/serial/serial-events.ts';
-import type { ScheduleCoverage, ScheduleKind } from '../../../checkers/steps/step-events.ts';
+import type { ExperimentCoverage, ExperimentKind } from '../../../checkers/steps/step-events.ts';
 import type { Reach } from '../step-requirements.ts';
 import type { Task } from './catalog.ts';
 import type { Performed } from './performed.ts';
@@ -14,22 +14,22 @@ type Result = Pick<Performed, 'isQueued'>;
 
 interface Entry {
   readonly task: Task;
-  /** The names of its actions, and of its pair or its step. Each includes the kind of the schedule. */
+  /** The names of its actions, and of its pair or its step. Each includes the kind of the experiment. */
   readonly actions: readonly string[];
   readonly target: string | undefined;
   tries: number;
   isCovered: boolean;
 }
 
-/** A schedule that was not covered gets one more attempt, after the others. */
+/** An experiment that was not covered gets one more attempt, after the others. */
 const MAX_TRIES = 2;
-/** A schedule's priority is the sum of these weights, for a step and for an action that its kind has not tried. */
+/** An experiment's priority is the sum of these weights, for a step and for an action that its kind has not tried. */
 export const NEW_STEP = 1;
 const NEW_ACTION = 2;
 
 export class TaskQueue {
   readonly #entries = new Map<string, Entry>();
-  /** The actions and the steps of the schedules so far. */
+  /** The actions and the steps of the experiments so far. */
   readonly #tried = new Set<string | undefined>([undefined]);
   readonly #coveredEarly = new Map<string, Result>();
   /** The names of the optional races that have to replace one whose second call was queued. */
@@ -40,19 +40,19 @@ export class TaskQueue {
     return { done: counted.filter((each) => !isLeft(each)).length, total: counted.length };
   }
 
-  /** The number of optional schedules that have not been tried. */
+  /** The number of optional experiments that have not been tried. */
   get optional(): number {
     return this.#entries.size - this.#listCounted().length;
   }
 
-  /** The subject of each essential schedule that has not been covered. */
+  /** The subject of each essential experiment that has not been covered. */
   get omitted(): Subject[] {
     return [...this.#entries.values()]
       .filter(({ task, isCovered }) => !isCovered && this.#isEssential(task))
       .map(({ task }) => getSubject(task.schedule));
   }
 
-  get counts(): ScheduleCoverage['schedules'] {
+  get counts(): ExperimentCoverage['schedules'] {
     const held = this.#listCounted().filter(({ task }) => task.schedule.point !== NO_POINT);
     const counts = Array.from(
       Map.groupBy(held, ({ task }) => task.schedule.kind),
@@ -94,13 +94,13 @@ export class TaskQueue {
     if (early !== undefined) this.conclude(task, early);
   }
 
-  /** Takes a schedule that has run before the tasks were listed. It counts only if it turns out to be one of them. */
+  /** Takes an experiment that has run before the tasks were listed. It counts only if it turns out to be one of them. */
   coverEarly(task: Task, result: Result): void {
     this.#coveredEarly.set(nameEarly(task), result);
   }
 
   /** Returns the next task of a kind, which is marked as optional only if it may be left out for lack of time. */
-  peek(kind: ScheduleKind): Task | undefined {
+  peek(kind: ExperimentKind): Task | undefined {
     const [next] = this.#listLeft(kind).toSorted(
       (a, b) => this.#getPriority(b) - this.#getPriority(a) || this.#rank(a) - this.#rank(b),
     );
@@ -113,11 +113,11 @@ export class TaskQueue {
   }
 
   /** Returns whether a kind has yet to be tried for some action, or with `NEW_STEP`, also for some pair or step. */
-  hasFirst(kind: ScheduleKind, priority = NEW_ACTION): boolean {
+  hasFirst(kind: ExperimentKind, priority = NEW_ACTION): boolean {
     return this.#listLeft(kind).some((entry) => this.#getPriority(entry) >= priority);
   }
 
-  /** `result` is undefined if the schedule was not covered. */
+  /** `result` is undefined if the experiment was not covered. */
   conclude({ name, substitute }: Task, result: Result | undefined): void {
     const entry = this.#entries.get(name) as Entry;
     for (const each of [...entry.actions, entry.target]) this.#tried.add(each);
@@ -142,7 +142,7 @@ export class TaskQueue {
     return (task.isMinor === true ? 2 : 1) * MAX_TRIES + tries;
   }
 
-  #listLeft(kind: ScheduleKind): Entry[] {
+  #listLeft(kind: ExperimentKind): Entry[] {
     return [...this.#entries.values()].filter(
       (entry) => entry.task.schedule.kind === kind && isLeft(entry),
     );

@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import type { Link, Step } from '../relay/link.ts';
 import { Simulation } from '../simulation.case.ts';
-import { nameTrap } from '../traps/shape-census.ts';
+import { nameTrigger } from '../triggers/shape-census.ts';
 import type { Request } from '../wire/decoder.ts';
 import { learnLateWork } from './call-progress.ts';
 import { CallTracker } from './call-tracker.ts';
@@ -106,17 +106,19 @@ function describeCall(call: Call): string[] {
 }
 
 test.each(['django', 'rails', 'php', 'sequelize', 'rabbitmq'])(
-  'finds the points, the late work and the traps of %s',
+  'finds the points, the late work and the triggers of %s',
   async (stack) => {
     const transcript = readFileSync(new URL(`transcripts/${stack}.txt`, import.meta.url), 'utf8');
     const simulation = new Simulation();
     const replay = (key: number): Promise<Call[]> =>
       simulation.run(new Replay(simulation, key).run(transcript));
     const calls = await replay(1);
-    // A request gets a trap only once it has recurred.
+    // A request gets a trigger only once it has recurred.
     for (const key of [2, 3]) await replay(key);
-    const traps = simulation.tracer.shapes.listCandidates().map(({ trap }) => nameTrap(trap));
-    const decisions = [...calls.flatMap(describeCall), ...traps, ''].join('\n');
+    const triggers = simulation.tracer.shapes
+      .listCandidates()
+      .map(({ trigger }) => nameTrigger(trigger));
+    const decisions = [...calls.flatMap(describeCall), ...triggers, ''].join('\n');
     await expect(decisions).toMatchFileSnapshot(`transcripts/${stack}.expected.txt`);
   },
 );

@@ -1,8 +1,8 @@
-/** Lists the calls that the schedules of a run disturb. It is pure. */
+/** Lists the calls that the experiments of a run disturb. It is pure. */
 import type { Json } from '../../../base/operation.ts';
 import type { Random } from '../../../base/random.ts';
 import { type Exemptions, isExempt, nameSequence } from '../../../checkers/serial/serial-events.ts';
-import type { PlannedCall, Schedule } from '../../../checkers/steps/step-events.ts';
+import type { PlannedCall, Experiment } from '../../../checkers/steps/step-events.ts';
 import type { ComparisonPlan } from '../plan-comparison.ts';
 
 export type Pair = readonly [PlannedCall, PlannedCall];
@@ -15,7 +15,7 @@ export interface Round {
   readonly faulted: readonly PlannedCall[];
   /** Whether it runs only if there is time to spare. */
   readonly isOptional?: boolean;
-  /** Whether it repeats a stored schedule, so that no other state is explored. */
+  /** Whether it repeats a stored experiment, so that no other state is explored. */
   readonly isReplay?: boolean;
 }
 
@@ -49,7 +49,7 @@ export function listComparedRounds(options: ComparedRoundOptions): Round[] {
     ...drawCalls(options, shard),
     before: variesState && turn < DRAWS - 1 ? drawState() : [],
   });
-  const rounds = schedules?.map(repeatSchedule) ?? Array.from({ length: DRAWS }, draw);
+  const rounds = schedules?.map(repeatExperiment) ?? Array.from({ length: DRAWS }, draw);
   return withoutRepetitions(
     rounds.map((round) => ({
       ...round,
@@ -60,8 +60,8 @@ export function listComparedRounds(options: ComparedRoundOptions): Round[] {
 }
 
 /** Assertions need no serial runs of their pairs, so they can afford to start from the state after each action too. */
-export function listAssertedRounds(options: Draws, stored?: Schedule): Round[] {
-  if (stored !== undefined) return [{ ...repeatSchedule(stored), faulted: [stored.first] }];
+export function listAssertedRounds(options: Draws, stored?: Experiment): Round[] {
+  if (stored !== undefined) return [{ ...repeatExperiment(stored), faulted: [stored.first] }];
   const rounds = [undefined, ...options.actions].flatMap((action) =>
     Array.from({ length: DRAWS }, () => ({
       ...drawCalls(options),
@@ -93,8 +93,8 @@ export function continueRound(
   };
 }
 
-/** A fix changes the steps, so a replay tries every schedule of the same calls. */
-function repeatSchedule({ kind, before, first, second }: Schedule): Round {
+/** A fix changes the steps, so a replay tries every experiment of the same calls. */
+function repeatExperiment({ kind, before, first, second }: Experiment): Round {
   const faulted = kind === 'race' ? [] : [first];
   return { before, pairs: [[first, second]], faulted, isReplay: true };
 }

@@ -19,7 +19,7 @@ function compare(serial: [Observe, Json[]], race: [Observe, Json[]]): string | u
   };
   const builder = new HistoryBuilder({ pairs: [] }, amend);
   builder.addSerial(serial[0], ['', 'a', 'a a']);
-  builder.addSchedule('a a', race[0]);
+  builder.addExperiment('a a', race[0]);
   builder.addSerial(serial[0], ['a a']);
   return checkSerial(builder.history)?.comparison?.subjects[0]?.status;
 }

@@ -1,6 +1,6 @@
 /**
- * Pauses the load between two traps until the background work is done. No job then meets two traps, which could use up its
- * legitimate retries, and no trap repairs what an earlier one has damaged.
+ * Pauses the load between two triggers until the background work is done. No job then meets two triggers, which could use up its
+ * legitimate retries, and no trigger repairs what an earlier one has damaged.
  */
 import { duration } from '../../../base/format.ts';
 import type { HistoryEvent } from '../../../history/event.ts';
@@ -35,16 +35,16 @@ export class SettlingGate {
   quietSinceNs: number | undefined;
   /** Whether a wait has ended before it showed whether the keys settle. */
   isCutShort = false;
-  /** The longest wait after a trap so far. */
+  /** The longest wait after a trigger so far. */
   longestMs = 0;
   activity: string | undefined;
   readonly #options: GateOptions;
   readonly #keys = new Set<number>();
   #recent = new Set<number>();
   #changedNs = 0;
-  /** When the latest trap fired. */
+  /** When the latest trigger fired. */
   #firedNs: number | undefined;
-  /** If `observe` or an assertion throws for some keys before the first trap, the others may still show a violation. */
+  /** If `observe` or an assertion throws for some keys before the first trigger, the others may still show a violation. */
   #ignoresErrors = false;
 
   constructor(options: GateOptions) {
@@ -56,7 +56,7 @@ export class SettlingGate {
     this.#unsettled.set(key as number, time);
   }
 
-  /** Notes that a trap has fired. Returns the keys with a call since the previous one, or since all keys had settled. */
+  /** Notes that a trigger has fired. Returns the keys with a call since the previous one, or since all keys had settled. */
   takeFiring(): ReadonlySet<number> {
     const recent = this.#recent;
     this.#recent = new Set();
@@ -132,7 +132,7 @@ export class SettlingGate {
     await Promise.all(Array.from({ length: OBSERVERS }, work));
   }
 
-  /** A schedule or the background observer may already have seen a key settle, after its last call and the last trap. */
+  /** An experiment or the background observer may already have seen a key settle, after its last call and the last trigger. */
   #hasSettled(key: number, calledNs: number): boolean {
     const { goodNs, changedNs, hasError } = this.#options.statuses.get(key);
     return goodNs === changedNs && !hasError && changedNs > Math.max(calledNs, this.#firedNs ?? 0);

@@ -1,4 +1,4 @@
-/** Decides which traps are set next. It is pure. */
+/** Decides which triggers are set next. It is pure. */
 import type { Budget } from '../budget.ts';
 import type { Candidate } from './shape-census.ts';
 
@@ -37,14 +37,14 @@ export const RESET_PASSES: readonly Pass[] = [
 export const KILL_PASS: Pass = {
   activity: 'crashing between two writes',
   repeats: false,
-  includes: ({ trap, crashed }) => trap.kind === 'kill' && crashed === 0,
+  includes: ({ trigger, crashed }) => trigger.kind === 'kill' && crashed === 0,
   hasTime: (budget) => budget.hasEssentialTime(),
 };
 
-export function isRepeatable({ trap }: Pick<Candidate, 'trap'>): boolean {
-  return trap.kind === 'reset' && trap.side === 'request';
+export function isRepeatable({ trigger }: Pick<Candidate, 'trigger'>): boolean {
+  return trigger.kind === 'reset' && trigger.side === 'request';
 }
 
-function needsReset({ trap, crashed }: Candidate): boolean {
-  return trap.kind === 'reset' && crashed === 0;
+function needsReset({ trigger, crashed }: Candidate): boolean {
+  return trigger.kind === 'reset' && crashed === 0;
 }

@@ -1,8 +1,8 @@
 /**
  * Counts the shapes of the requests that each service sends or is pushed, whichever call they belong to, and derives the
- * traps that they need. It reads no clock, and acts on no connection.
+ * triggers that they need. It reads no clock, and acts on no connection.
  */
-import type { Schedule, Trap } from '../../../checkers/steps/step-events.ts';
+import type { Experiment, Trigger } from '../../../checkers/steps/step-events.ts';
 import type { StepCounts } from '../../../nemesis/step-coverage.ts';
 import { beginsStep, type Message, nameShape } from '../message.ts';
 import type { Link, Route, Step } from '../relay/link.ts';
@@ -31,9 +31,9 @@ interface Commit extends Shape {
   last?: { readonly text: string; readonly key: number | undefined };
 }
 
-/** `crashed` counts the faults that schedules and traps have injected at the trap's place. */
+/** `crashed` counts the faults that experiments and triggers have injected at the trigger's place. */
 export interface Candidate extends StepCounts {
-  readonly trap: Trap;
+  readonly trigger: Trigger;
   readonly shape: Shape;
 }
 
@@ -43,7 +43,11 @@ const BURST_MS = 250;
 /** This bounds the memory if a decoder fails to remove a parameter from a shape. */
 const MAX_SHAPES = 10_000;
 
-export function nameTrap({ kind, side, point }: Pick<Schedule, 'kind' | 'side' | 'point'>): string {
+export function nameTrigger({
+  kind,
+  side,
+  point,
+}: Pick<Experiment, 'kind' | 'side' | 'point'>): string {
   return `${kind} ${side} ${point}`;
 }
 
@@ -52,14 +56,14 @@ export function nameRoute({ from, to }: Route): string {
 }
 
 export class ShapeCensus {
-  /** The points of all commits so far, including those that do not count for the traps. */
+  /** The points of all commits so far, including those that do not count for the triggers. */
   readonly commitPoints = new Set<string>();
   readonly #shapes = new Map<string, Shape>();
   readonly #commits = new Map<string, Commit>();
   readonly #commitNames = new WeakMap<Step, string>();
   /** The steps that have made a change permanent, and whether each repeats its instance's previous commit. */
   readonly #committed = new WeakMap<Step, boolean>();
-  /** The commits that have been attributed to a call, whose schedules can tell two of one shape apart. */
+  /** The commits that have been attributed to a call, whose experiments can tell two of one shape apart. */
   readonly #attributed = new Set<string | undefined>();
   /** The latest request of each instance that returned nothing. */
   readonly #lastEmpty = new Map<string, string>();
@@ -130,11 +134,11 @@ export class ShapeCensus {
     for (const { step } of steps) this.#attributed.add(this.nameCommit(step));
   }
 
-  addFault({ kind, side }: Pick<Schedule, 'kind' | 'side'>, step: Step): void {
+  addFault({ kind, side }: Pick<Experiment, 'kind' | 'side'>, step: Step): void {
     // The next commit does not follow the previous one, whose work has been interrupted.
     this.#lastCommits.delete(step.link.route.from);
     for (const point of this.listPoints(step)) {
-      const name = nameTrap({ kind, side, point });
+      const name = nameTrigger({ kind, side, point });
       this.#faults.set(name, (this.#faults.get(name) ?? 0) + 1);
       if (kind !== 'race') this.#disturbed.add(point);
     }
@@ -151,8 +155,8 @@ export class ShapeCensus {
     return [...new Set([...shapes, this.nameCommit(step)])].filter((each) => each !== undefined);
   }
 
-  /** Returns whether the fault of a trap belongs at this message. */
-  trips({ kind, side, point }: Trap, message: Message): boolean {
+  /** Returns whether the fault of a trigger belongs at this message. */
+  trips({ kind, side, point }: Trigger, message: Message): boolean {
     const { step } = message;
     if (side !== message.side || !step.link.isEstablished) return false;
     // A kill after the first of two equal writes falls between them.
@@ -172,9 +176,14 @@ export class ShapeCensus {
 
   /** A reset is cheap, so every request gets one. A kill costs a restart, so it is spent only between two writes. */
   listCandidates(): Candidate[] {
-    const create = (kind: Trap['kind'], side: Trap['side'], shape: Shape): Candidate => {
-      const trap = { kind, side, point: shape.point };
-      return { trap, shape, seen: shape.seen, crashed: this.#faults.get(nameTrap(trap)) ?? 0 };
+    const create = (kind: Trigger['kind'], side: Trigger['side'], shape: Shape): Candidate => {
+      const trigger = { kind, side, point: shape.point };
+      return {
+        trigger,
+        shape,
+        seen: shape.seen,
+        crashed: this.#faults.get(nameTrigger(trigger)) ?? 0,
+      };
     };
     const requests = this.recurring.filter(({ isPushed }) => !isPushed);
     const commits = [...this.#commits.values()].filter(

@@ -71,7 +71,7 @@ test('slow observations of many keys do not time out in their queue', async () =
   expect(await pass(...Array(200).keys())).toBe(true);
 });
 
-test('an observation that fails for some keys ends the run only if a trap may be the cause', async () => {
+test('an observation that fails for some keys ends the run only if a trigger may be the cause', async () => {
   const sim = new Simulation();
   const observe = async (key: number) => (key % 2 === 0 ? HOLDS : undefined);
   const early = createGate(sim, observe);
@@ -107,7 +107,7 @@ test.each([
   expect(sim.nowMs()).toBeLessThanOrEqual(limitMs + 100);
 });
 
-test('a key that was seen to settle is observed again only after a trap', async () => {
+test('a key that was seen to settle is observed again only after a trigger', async () => {
   const sim = new Simulation();
   const observed: number[] = [];
   const { gate, pass, statuses } = createGate(

@@ -183,7 +183,7 @@ test('an exemption removes an action, a pair in either order, or the faults of a
   expect(listActions(rounds[0]!.faulted)).toEqual(['b']);
 });
 
-test('the other steps, the last reply and the idle connections get optional schedules', () => {
+test('the other steps, the last reply and the idle connections get optional experiments', () => {
   const footprint = toFootprint('SELECT 1', 'UPDATE a;', 'UPDATE b;', 'SELECT 2');
   const queue = enqueue(draw(['a']), () => footprint);
   const optional = (['race', 'kill', 'reset'] as const)
@@ -234,7 +234,7 @@ test('each pair gets one race before any gets a second', () => {
   expect(subjects.length).toBeGreaterThan(3);
 });
 
-test('a schedule that misses its step is tried once more, and does not count', () => {
+test('an experiment that misses its step is tried once more, and does not count', () => {
   const queue = enqueue(draw(['a']), () => toFootprint('UPDATE a;'));
   expect(drain(queue, 'race', null)).toHaveLength(2);
   expect(queue.counts.race).toEqual({ total: 1, covered: 0 });

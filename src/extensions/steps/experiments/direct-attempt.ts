@@ -2,7 +2,7 @@
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
 import type { Op, Value } from '../../../base/operation.ts';
 import { toLetter } from '../../../checkers/serial/normalizer.ts';
-import type { PlannedCall, Schedule, TraceLine } from '../../../checkers/steps/step-events.ts';
+import type { PlannedCall, Experiment, TraceLine } from '../../../checkers/steps/step-events.ts';
 import { type AttemptContext, describeOutcome, formatValue, type LoadCall } from './attempt.ts';
 import { hasResponse } from './call.ts';
 import { hasFailure, type Performed, type PerformedCall } from './performed.ts';
@@ -14,7 +14,7 @@ export type DirectContext = Pick<AttemptContext, 'clock' | 'callers' | 'baseline
 
 export class DirectAttempt implements Performed {
   readonly key: number;
-  readonly schedule: Schedule | undefined;
+  readonly schedule: Experiment | undefined;
   readonly calls: PerformedCall[] = [];
   readonly lines: TraceLine[];
   readonly steps = [];
@@ -25,10 +25,10 @@ export class DirectAttempt implements Performed {
   #isPrepared = false;
 
   /** With a tracer, the lines also show the steps that mention the key. */
-  constructor(context: DirectContext, schedule?: Schedule, tracer?: AttemptContext['tracer']) {
+  constructor(context: DirectContext, experiment?: Experiment, tracer?: AttemptContext['tracer']) {
     this.key = context.takeKey();
     this.lines = tracer?.getTrace(this.key) ?? [];
-    this.schedule = schedule;
+    this.schedule = experiment;
     this.#context = context;
   }
 
@@ -53,7 +53,7 @@ export class DirectAttempt implements Performed {
   }
 
   /** Starts the second call when this share of the first one's usual duration has passed. */
-  async race({ before, first, second }: Schedule, share: number): Promise<this> {
+  async race({ before, first, second }: Experiment, share: number): Promise<this> {
     const { callers, clock, baselines } = this.#context;
     await this.runSerially(before);
     if (!this.#isPrepared) return this;
@@ -67,8 +67,8 @@ export class DirectAttempt implements Performed {
     return this;
   }
 
-  /** Prepares the first call of the schedule for a client of its own. Returns nothing if that has failed. */
-  async prepareLoad({ before, first }: Schedule, slot: number): Promise<LoadCall[]> {
+  /** Prepares the first call of the experiment for a client of its own. Returns nothing if that has failed. */
+  async prepareLoad({ before, first }: Experiment, slot: number): Promise<LoadCall[]> {
     this.#isPrepared = await this.#context.callers.prepare(this.key, [slot]);
     for (const call of this.#isPrepared ? before : []) await this.#call(call, slot);
     return this.hasResponses ? [{ performed: this, start: () => this.#call(first, slot) }] : [];
