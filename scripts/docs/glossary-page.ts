@@ -9,8 +9,9 @@ export const DEFINED_ELSEWHERE: Readonly<Record<string, string>> = {
     'bank, bounds, chain, checker, divergent, duplicate, elle, evidence, frontier, G-monotonic, greedy, invalid, kafka, linearizable-updates, long-fork, model, monotonic, no-serial-order, not-serializable, phantom-row, property, read-committed-biswas, register, self-check, session, set-full, stale read, stats, valid, watch, watch-log, weak, wgl, zones',
   '[Concepts](../guides/concepts.md)': 'anomaly, guarantee, linearizable, plan, schedule',
   '[Compose](../guides/compose.md)': 'Compose',
+  '[Exact replay](../guides/exact.md)': 'guest',
   '[Faults](faults.md)':
-    'bridge, catch-up, clock, corrupt, delete, disconnect, disk, disk operation, effective, episode, handover, heal, kill, link, loss, member, messages, nemesis, partition, pause, power, preset, restart, rollout, shape, throttle',
+    'bridge, catch-up, clock, corrupt, delete, disconnect, disk, disk operation, effective, episode, handover, heal, kill, link, link proxy, loss, member, messages, nemesis, partition, pause, power, preset, restart, rollout, shape, throttle',
   '[The Hermes protocol](../store/protocol.md)':
     'ACK, coordinator, epoch, incarnation, INV, invariant, lease, purge, RMW, serving, timestamp, VAL, view',
   '[History formats](histories.md)':
@@ -32,11 +33,11 @@ export const DEFINED_ELSEWHERE: Readonly<Record<string, string>> = {
   '[Suites](../guides/suites.md)': 'suite',
   '[Targets](targets.md)': 'maintenance operation, server setting, target',
   '[Test files](tests.md)':
-    'action, always, assertion, custom, eventually, http, no-recovery, observation, preflight, settle, sometimes',
+    'action, always, assertion, custom, eventually, http, no-recovery, observation, preflight, settle, sometimes, test file',
   '[Tutorial](../guides/tutorial.md)': 'seed',
   '[Unknown verdicts](../guides/unknown.md)':
     'aborted-socket, ambiguous, budget, fault-not-applied, initial-check, livelock, lost, no-response, not-atomic, not-confirmed, not-proved, not-recovered, not-settled, nothing-to-check, skipped-check, supervisor, unfinished, unknown, unsupported-call',
-  '[Workloads](workloads.md)': 'damaged-value, mutex, workload',
+  '[Workloads](workloads.md)': 'damaged-value, mutex, workload, write-once key',
 };
 
 /** The lines with these labels are easy to misread. The others explain themselves, or another page does. */

@@ -22,7 +22,7 @@ n1 → n2 n3  INV k3 ts 4.1
 n2 → n1     ACK k3 ts 4.1
 n3 → n1     ACK k3 ts 4.1     the write is now complete
 
-action, actions
+action, actions, call, calls, key
 A function of a test file that the clients call, such as a request that places an order. A call is ok if the function returns, failed if it certainly had no effect, and indeterminate otherwise. Each key receives about ten calls, many of them simultaneously.
 actions: { order: ({ http, key }) => http.post('/orders', { key }) }
 
@@ -34,7 +34,7 @@ always
 The kind of assertion that must hold for every observation of every key. It states a safety property, so one violation makes the run invalid immediately. If the state may lag behind the actions, as in a cache or a queue, use eventually.
 always: { 'at most one order': ({ state }) => state.length <= 1 }
 
-ambiguous
+ambiguous, reading, readings
 A reason for an unknown verdict: a file from another tool has several plausible interpretations with different verdicts, or a field that hermes could not interpret. Add the flag that the message names.
 hermes check mine.csv --assume ErrNoKey=absent
 
@@ -99,8 +99,8 @@ closed loop
 A benchmark in which each client sends its next request as soon as it gets a response. A closed loop measures maximum throughput. It understates latency, because clients send nothing while the store stalls, so use an open loop to measure latency.
 hermes bench --concurrency 50 --pipeline 16
 
-Compose, address, docker compose
-A way to test your own system without code. hermes starts an isolated copy of a Compose project on its unmodified images, and injects faults into the containers. The URL in --address selects the client and the services to which it connects. With --address alone, hermes tests a running system without faults. docs/guides/compose.md has the details.
+Compose, address, docker compose, group
+A way to test your own system without code. hermes starts an isolated copy of a Compose project on its unmodified images, and injects faults into the containers. The URL in --address selects the client and the services to which it connects. The services that are replicas of one role form a group, within which faults count the majority. With --address alone, hermes tests a running system without faults. docs/guides/compose.md has the details.
 hermes fuzz --compose compose.yaml --address 'postgres://app@db*:5432/shop'
 
 coordinator
@@ -147,7 +147,7 @@ duplicate
 An anomaly in which an element of a set, queue or log appears more often than it was added. If a queue guarantees only at-least-once delivery, check its history with --allow-duplicates.
 enqueue 7 → ok     dequeue → 7     dequeue → 7   ✘
 
-edge, edges, dependency, cycle, ww, wr, rw, serial order
+edge, edges, dependency, dependencies, cycle, ww, wr, rw, serial order
 A dependency that orders one transaction before another. The second transaction either overwrote a write of the first (ww), read a write of the first (wr), or overwrote a value that the first had read (rw). If the dependencies contain no cycle, the transactions have a serial order. In the run of a test file, a dependency is instead a service that the application uses, such as its database.
 T1 ─wr→ T2     T2 read a value that T1 wrote
 
@@ -240,6 +240,10 @@ checker      310 ms, greedy 5000 keys
 guarantee, guarantees, mode, modes, promises
 A mode is a configuration of a system and its client, and its guarantees are the checks that it must pass, such as linearizability. A target lists them in the member "promises" of each mode, and --expect replaces them with your own.
 hermes fuzz --target etcd --mode serializable --expect linearizable
+
+guest, exact replay
+The virtual machine in which --exact runs a real cluster. Its execution is deterministic, so a replay from its snapshot repeats the run exactly.
+hermes fuzz --target etcd --exact
 
 handover, handovers, scripted handover, scripted handovers
 A partition that lasts only until the connected majority has served an update and a read. The next one then cuts off other nodes, without healing the network in between. A run begins with handovers, because most replication bugs need several changes of leader while the logs differ. Scripted handovers also interrupt elections. Episodes of random faults follow them.
@@ -338,6 +342,10 @@ hermes fuzz --target nats --expect linearizable-updates,monotonic-reads
 link, delay
 A fault that delays, rate-limits, reorders, duplicates or corrupts the packets between nodes. Most of its shapes use the kernel's netem, so they need network namespaces or containers. TCP hides most of these effects, and the application sees only higher latency.
 hermes fuzz --runtime netns --nemesis link:delay
+
+link proxy
+A proxy on a connection between two nodes. It can drop, delay and reorder their messages without network namespaces, but only if the nodes connect to the addresses that hermes gives them.
+hermes fuzz --runtime process --nemesis messages
 
 livelock, storm
 A reason for an unknown verdict: the simulator stopped because messages or timers kept triggering each other while virtual time barely advanced. The run is not invalid, because real nodes may recover once their links are saturated. The summary lists the most frequent events and their nodes.
@@ -447,7 +455,7 @@ NOTMEMBER
 The error of a node of the built-in store that is not a member of the cluster at the moment, for example because a partition has cut it off. The operation had no effect, so the error is no anomaly. The node rejoins when it can reach the others.
 hermes fuzz --nemesis partition
 
-observation, observations, observe
+observation, observations, observe, state
 One reading of a key's state by the observe function of a test file, together with the calls on that key. hermes observes a key once it is retired and no call on it is in flight, again at doubling intervals, and after the last fault.
 observe: ({ http, key }) => http.get('/orders/' + key)
 
@@ -463,7 +471,7 @@ outage, gap, availability gap, recovery, back
 A period during which the clients of a running node are not served. The recovery time is measured from the end of a fault until all nodes serve again. With --verbose, the summary shows both for each kind of fault. In the Hermes protocol, the outage after a crash lasts until the node is suspected and its lease has expired. With --max-outage, a run is invalid if no client of any node was served for that long, excluding the time in which hermes withholds a majority, plus one failover. Without the flag, an outage of more than about 30 s makes the run unknown.
 outage       clients of n3 were not served for up to 3.49 s
 
-output, run directory
+output, run directory, summary
 Each run is recorded in a directory of its own, which holds its plan, its history, the logs of its nodes and an HTML report. The command hermes runs lists them. With --json, a command prints one JSON document instead of its summary.
 hermes fuzz --junit hermes.xml --open
 
@@ -541,8 +549,8 @@ read-committed-biswas, read-atomic-biswas, causal-biswas
 Read committed, read atomic and causal consistency as defined by Biswas and Enea, and as checked by dbcop, Plume and AWDIT. They respect the order of each client's transactions, so they are stronger than Elle's read-committed, read-atomic and causal-cerone.
 hermes check txns.json --expect causal-biswas
 
-recipe, recipes, control, factor
-A few faults, a workload and the server settings that repeat a failure of a real cluster with new seeds. hermes hunt and hermes shrink find recipes. A control is a recipe without one factor, such as a fault or a setting, which is called needed if the control fails significantly less often.
+recipe, recipes, control, factor, symptom
+A few faults, a workload and the server settings that repeat a failure of a real cluster with new seeds. hermes hunt and hermes shrink find one for each symptom, which is a class of anomalies that may have one cause. A control is a recipe without one factor, such as a fault or a setting, which is called needed if the control fails significantly less often.
 hermes replay histories/latest/recipe-1 --tries 10
 
 recorder
@@ -629,7 +637,7 @@ settle, settled, settling
 The time that an application may take to finish its background work or to recover. It has two defaults. The comparison with serial runs always waits before it observes a key, so its default is only 5 s. If something seems wrong, such as a false eventually assertion or a failed recovery, hermes waits for up to 60 s. The member settle of a test file replaces both.
 settle: '90s'
 
-shape, one, minority, majority, rolling, leader, halves
+shape, shapes, kind, kinds, one, minority, majority, rolling, leader, halves
 The variant of a fault, written after its kind. A shape usually selects the affected nodes: one, a minority, a majority, the leader, or each node in turn (rolling). For a partition, it selects the links to cut. If you omit the shape, the run draws from those that the system tolerates.
 hermes fuzz --nemesis partition:halves,kill:one
 
@@ -694,6 +702,10 @@ target, system, systems
 The system under test, which is the built-in store, a third-party database or your own server. The command hermes targets lists the databases that hermes can start by itself. For your own, give a Compose file (hermes help compose), manifests (hermes help kubernetes) or a target file. A target file defines how to start a node, how to detect that it is ready, and how to perform an operation.
 hermes fuzz --target ./examples/counter/target.ts
 
+test file, test files
+A file that says how to start an application, what its clients do and how to read its state. The command hermes new test writes one to start from.
+hermes fuzz seats.hermes.ts
+
 throttle
 A fault that starves a process of CPU by pausing it many times per second, as an exhausted container quota does. The node is slow but alive, so failure detectors may or may not suspect it. This exposes timeouts that are too short and leases that are renewed too late.
 hermes fuzz --nemesis throttle:one
@@ -722,7 +734,7 @@ unsupported-call, EOPNOTSUPP
 This reason for an unknown verdict means that a node crashed, and its log names the error of a call that the FUSE mount for disk faults does not support, such as hole punching. Select faults that need no mount.
 hermes fuzz --target etcd --nemesis partition,kill,pause
 
-updates, contended
+updates, update, contended
 The operations of a run that changed data. An update contended if another client tried to update the same key while it was in flight. A run without updates is unknown, and one with few is a weak pass.
   updates      106 succeeded, of which 50 contended with another for a key
 
@@ -765,6 +777,10 @@ hermes check --algorithm wgl my-history.jsonl
 workload, workloads
 The generator of a run's client operations, together with the checkers for the resulting history. The default is rmw. The command hermes new workload writes a template for your own.
 hermes fuzz --workload append
+
+write-once key, write-once keys
+A key that the load writes once and never overwrites, so that a replica that has lost the write keeps showing that.
+hermes fuzz --target etcd --verbose
 
 zipf, skew, zipfian
 A distribution in which a few keys receive most of the requests. With exponent 1, the nth most popular key is requested 1/n as often as the first. Benchmarks typically use 0.99, as YCSB does, to measure how protocols handle conflicting writes.

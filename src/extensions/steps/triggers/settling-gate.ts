@@ -81,10 +81,10 @@ export class SettlingGate {
     const sinceNs = run.nowNs();
     const isStuck = await awaitUnless(clock, this.#awaitKeys(sinceNs, isOver), isOver);
     this.activity = undefined;
-    const hasTrapFired = this.#firedNs !== undefined;
-    if (hasTrapFired) this.longestMs = Math.max(this.longestMs, clock.nowMs() - startMs);
+    const hasTriggerFired = this.#firedNs !== undefined;
+    if (hasTriggerFired) this.longestMs = Math.max(this.longestMs, clock.nowMs() - startMs);
     if (isStuck === true) {
-      if (hasTrapFired || this.#hasPendingKey()) {
+      if (hasTriggerFired || this.#hasPendingKey()) {
         this.quietSinceNs = sinceNs;
         return;
       }
