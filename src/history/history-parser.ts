@@ -3,6 +3,7 @@
  * errors with their line.
  */
 import { copySorted } from '../base/json.ts';
+import type { Value } from '../base/operation.ts';
 import { printable } from '../base/printable.ts';
 import { UserError } from '../base/user-error.ts';
 import { isTooDeep } from './bracket-scanner.ts';
@@ -23,6 +24,7 @@ import { JSON_TYPES, VALUE_TYPES, describeValue, isJson, isValue } from './event
 import { isSample, nemesisEvent, observerEvent } from './nemesis-records.ts';
 import { parseRecord } from './formats/json-record.ts';
 import type { ChooseTies, FileClock, Json, RecordSink } from './formats/record-sink.ts';
+import type { OuterField } from './conventions/outer-fields.ts';
 import { isOperation } from './conventions/vocabulary.ts';
 import { Survey, hasAmbiguousString } from './survey.ts';
 
@@ -44,6 +46,7 @@ export interface ReadHistory {
   readonly isTextForm?: true;
   /** The names of the events' properties that satisfy `isAnnotation`. */
   readonly annotations?: ReadonlySet<string> | undefined;
+  readonly outerFields?: readonly OuterField[];
   readonly clock?: FileClock;
   /** The reader's notes, for example about a truncated line or a missing header. */
   readonly notes: readonly string[];
@@ -74,6 +77,7 @@ export class HistoryParser implements RecordSink {
   readonly #clock: EventClock;
   readonly #pairer: EventPairer;
   readonly #notes: string[] = [];
+  readonly #outerFields = new Map<string, OuterField>();
   readonly #external: boolean;
   #readsHaveResults: boolean;
   #importer: RecordImporter | undefined;
@@ -150,6 +154,10 @@ export class HistoryParser implements RecordSink {
     this.#readsHaveResults = true;
   }
 
+  outerField(name: string, value: Value): void {
+    this.#outerFields.set(JSON.stringify([name, value]), [name, value]);
+  }
+
   setClock(clock: FileClock): void {
     this.#fileClock = clock;
   }
@@ -201,7 +209,9 @@ export class HistoryParser implements RecordSink {
     const external = this.#external;
     const annotations = this.#importer?.annotations;
     const clock = this.#fileClock ?? { originNs: this.#clock.origin ?? 0n, inferredUnitNs: 1 };
-    return { history, external, nilRead, hasHeader, annotations, clock, notes: this.#notes };
+    const outerFields = [...this.#outerFields.values()];
+    const notes = this.#notes;
+    return { history, external, nilRead, hasHeader, annotations, outerFields, clock, notes };
   }
 
   #setLocation(text: string, line: number): void {

@@ -99,7 +99,7 @@ describe('errors report the file and the line', () => {
     [[invoke(1, ',"time":9'), ok(1, ',"time":8')], 'line 2: the time decreases from 9 to 8'],
     [[invoke(1, ',"time":"noon"')], 'line 1: "time" is "noon"; expected nanoseconds'],
     [[invoke(1, ',"index":1.5')], '"index" is 1.5'],
-    [[invoke(1, ',"index":7'), ok(1, ',"index":7')], 'line 2: "index" is 7 after 7'],
+    [[invoke(1, ',"index":7'), ok(1, ',"index":6')], 'line 2: "index" is 6 after 7'],
     [
       ['{"process":1,"type":"odd","f":"read"}'],
       '"type" is "odd"; expected "invoke", "ok", "fail" or "info".',

@@ -25,6 +25,8 @@ export class Survey {
   hasOtherValue = false;
   /** Whether the value of some event is a list whose first element is a list, as in a map. */
   hasNestedValue = false;
+  /** Whether some micro-operation has more than a name, a key and a value. */
+  hasLongMicro = false;
   /** False only if no event satisfies `hasAmbiguousString`. */
   mayBeAmbiguous = false;
   /** Whether some event has one of the rare fields `final`, `txn` and `untimedClient`. */
@@ -64,7 +66,9 @@ export class Survey {
     if (f !== 'txn') return;
     for (let i = 0; i < list.length; i++) {
       const micro = list[i];
-      if (Array.isArray(micro)) this.microNames.add(typeof micro[0] === 'string' ? micro[0] : '');
+      if (!Array.isArray(micro)) continue;
+      this.microNames.add(typeof micro[0] === 'string' ? micro[0] : '');
+      if (micro.length > 3) this.hasLongMicro = true;
     }
   }
 }

@@ -17,6 +17,7 @@ import { addPossibleStates } from './possible-states.ts';
 import { prepareHistory } from './prepare-history.ts';
 import { type Reading, checkReadings } from './reading.ts';
 import { withoutOrder } from './interpretation-notes.ts';
+import { tryAdvice } from './try-advice.ts';
 import { evidenceOf } from './verdict-document.ts';
 import { isPath, loadCustomChecks, locateException } from './user-modules.ts';
 import type { ModelHelpers } from './model-helpers.ts';
@@ -31,8 +32,15 @@ export async function checkEvents(
   const { model = '' } = job;
   const helpers = isPath(model) ? await threads?.forModel?.(model) : undefined;
   try {
-    return await checkReadings(job.assumptions, (reading) =>
-      checkReading(job, reading, onProgress, helpers),
+    const readings: Reading[] = [];
+    const result = await checkReadings(job.assumptions, (reading) => {
+      readings.push(reading);
+      return checkReading(job, reading, onProgress, helpers);
+    });
+    return await tryAdvice(
+      result,
+      job,
+      new Map(readings.toReversed().flatMap(({ advice }) => [...advice])),
     );
   } finally {
     await helpers?.close();

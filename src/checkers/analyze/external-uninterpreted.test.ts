@@ -85,10 +85,14 @@ const write = (value: number): Call => ['write', { value }];
 const read = (value: number): Call => ['read', {}, { result: value }];
 const observe = (observed: number): Call => ['read', {}, { observed }];
 const incr = (by: number, result: number): Call => ['incr', { by }, { result }];
-const cas = (from: number, to: number, output?: Json): Call => ['cas', { from, to }, output ?? {}];
+const cas = (from: number, into: number, output?: Json): Call => [
+  'cas',
+  { from, into },
+  output ?? {},
+];
 
 describe.each(Object.entries(LAYOUTS))('in %s', (_, layout) => {
-  const roles = { observed: 'result', cmp: 'old', to: 'new', by: 'value' };
+  const roles = { observed: 'result', cmp: 'old', into: 'new', by: 'value' };
 
   // Each history is valid if its last read returns 7, and invalid if it returns 5.
   test.each<[string, (last: number) => Call[]]>([

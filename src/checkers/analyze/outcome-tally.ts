@@ -37,7 +37,8 @@ export class OutcomeTally {
         this.#hasTransactions ||= f === 'txn';
         counts.invoked++;
         open.set(process, counts);
-      } else if (type === 'ok') (open.get(process) ?? this.#counts(f)).succeeded++;
+      } else if (type === 'ok' || event.disregarded === true)
+        (open.get(process) ?? this.#counts(f)).succeeded++;
       byKey.set(key, (byKey.get(key) ?? 0) | classifyOutcome(event));
     }
     for (const outcomes of byKey.values()) this.#addKey(outcomes);

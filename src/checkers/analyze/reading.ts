@@ -40,6 +40,8 @@ export class Reading {
   readonly gaps: string[] = [];
   /** The same for the parts that rule out only an anomaly. */
   readonly doubts: string[] = [];
+  /** The `--map` roles that the gaps suggest for each uninterpreted field, with the most likely one first. */
+  readonly advice = new Map<string, readonly string[]>();
   readonly usedAssumptions = new Set<string>();
   readonly answers: Assumptions;
   readonly #assumptions: Assumptions;
@@ -70,6 +72,12 @@ export class Reading {
     this.choices.set(id, { ...question, answer, selector });
     return answer;
   }
+}
+
+export function formatRoles(name: string, [role, ...others]: readonly string[]): string {
+  if (role === undefined) return 'record its meaning in the standard fields';
+  const further = others.length > 0 ? ` (or ${others.join(', ')})` : '';
+  return `state its role, as in --map ${shellQuote(`${role}=${name}`)}${further}`;
 }
 
 interface CheckedReading {

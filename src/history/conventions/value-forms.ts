@@ -12,6 +12,11 @@ export function isMicros(value: unknown): value is readonly (readonly Value[])[]
   return Array.isArray(value) && value.length > 0 && value.every(isMicro);
 }
 
+/** Returns whether the value may be a list of maps, each of which is a list of pairs. */
+export function hasNestedMaps(value: unknown): boolean {
+  return Array.isArray(value) && Array.isArray(value[0]) && Array.isArray(value[0][0]);
+}
+
 function isMicro(micro: unknown): boolean {
   if (!Array.isArray(micro) || micro.length < 2) return false;
   return typeof micro[0] === 'string' && MICRO_OPERATION_NAMES.has(micro[0]);

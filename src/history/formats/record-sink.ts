@@ -1,3 +1,5 @@
+import type { Value } from '../../base/operation.ts';
+
 /** An event, or a row, whose fields have not been validated yet. */
 export type Json = Record<string, unknown>;
 
@@ -32,6 +34,8 @@ export interface RecordSink {
   truncated(line: number): void;
   /** Reports that reads in this file have results, so that a read without one means that the key was absent. */
   markReadsHaveResults(): void;
+  /** Reports a field outside the operations, for which the check accounts. */
+  outerField?(name: string, value: Value): void;
   /** Reports that the reader has converted the times. */
   setClock?(clock: FileClock): void;
   /** Decides how to order operations with equal times. By default, they overlap. */

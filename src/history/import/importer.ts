@@ -13,6 +13,7 @@ import type { TimeoutPolicy } from '../timed-out.ts';
 import { EventImporter, type Ordering } from './normalize/event-importer.ts';
 import { createFormatReader, SUPPORTED_FORMATS } from './readers/format-readers.ts';
 import { detectFileFormat, type Format } from './readers/sniff.ts';
+import { hasFence, readPreamble, removeFences } from './readers/surrounding-text.ts';
 import { rejectContainer } from './readers/unsupported-containers.ts';
 import type { ColumnMap } from './rows/fields.ts';
 import type { ChooseTies } from '../formats/record-sink.ts';
@@ -49,16 +50,44 @@ const SNIFF_BYTES = 4096;
 export function createImportReader(
   path: string,
   firstBlock: Buffer,
+  options: ImportOptions,
+  order: Ordering,
+): FormatReader {
+  const prefix = firstBlock.toString('utf8', 0, SNIFF_BYTES);
+  const create = (start: string): FormatReader => createReader(path, start, prefix, options, order);
+  if (!hasFence(prefix)) return create(prefix);
+  let text = '';
+  return {
+    reads: 'whole text',
+    push: (chunk) => void (text += chunk),
+    countEvents: () => 0,
+    reserve() {},
+    finish(last) {
+      const history = removeFences(text + last);
+      const end = history.lastIndexOf('\n') + 1;
+      const reader = create(history.trimStart().slice(0, SNIFF_BYTES));
+      reader.push(history.slice(0, end));
+      return reader.finish(history.slice(end));
+    },
+  };
+}
+
+/** `start` is the start of the history, and `prefix` that of the file. */
+function createReader(
+  path: string,
+  start: string,
+  prefix: string,
   { map, timedOut, chooseTies, isPart = false }: ImportOptions,
   order: Ordering,
 ): FormatReader {
-  const format = detectFormat(firstBlock.toString('utf8', 0, SNIFF_BYTES), path, map);
+  const format = detectFormat(start, path, map);
   const external = format !== 'jsonl' && format !== 'reformatted';
   // The standard fields define `time` as the order of events, so the order of the lines is not an alternative.
   const isByTime = !external || isPart;
   const ordering: Ordering = typeof order === 'function' && isByTime ? () => 'time' : order;
   const importer = new EventImporter(timedOut, ordering, isPart);
   const parser = new HistoryParser({ name: basename(path), external, importer, chooseTies });
+  for (const field of readPreamble(prefix)) parser.outerField(...field);
   return createFormatReader(format, parser, map);
 }
 

@@ -34,6 +34,7 @@ export function joinHistories(parts: readonly Part[], chooseTies?: ChooseTies): 
     external: parts.some(({ external }) => external),
     nilRead: parts.some(({ nilRead }) => nilRead === 'unset') ? 'unset' : 'any',
     hasHeader: false,
+    outerFields: parts.flatMap(({ outerFields = [] }) => outerFields),
     annotations: new Set(parts.flatMap(({ annotations = [] }) => [...annotations])),
     notes,
   };

@@ -14,7 +14,12 @@ import { cellText } from '../../../history/import/rows/row-record.ts';
 import { isRead } from '../../../history/conventions/vocabulary.ts';
 import { itemsOf } from '../../../history/written.ts';
 import { interpretColumn } from './unfamiliar-columns.ts';
-import { describeField, disregard, findUnusual } from './uninterpreted-fields.ts';
+import {
+  describeField,
+  disregard,
+  findUnusual,
+  makeIndeterminate,
+} from './uninterpreted-fields.ts';
 import type { Reading } from '../reading.ts';
 import {
   type Operation,
@@ -63,10 +68,13 @@ export function accountForFields(
           values.some((x) => typeof x === 'string') ||
           values.every((x) => isZero(x) || x === 1);
         const mayChangeMeaning = isCategory && new Set(values).size < values.length;
-        reading.gaps.push(describeField(name.replace(AS_VERSION, ''), open, valueOf));
+        reading.gaps.push(describeField(name.replace(AS_VERSION, ''), open, valueOf, reading));
         const unusual = findUnusual(open, valueOf);
-        if (mayChangeMeaning) for (const { end } of unusual) end.type = 'info';
-        const withField = unusual.filter((op) => !isZero(valueOf(op)));
+        if (mayChangeMeaning) for (const { end } of unusual) makeIndeterminate(end);
+        // The field may be a key, so it also affects the kinds of operations in which it is constant.
+        const withField = findUnusual(all, valueOf).filter(
+          (op) => op.end.type !== 'fail' && !isZero(valueOf(op)),
+        );
         if (role === undefined && sideOf(name) !== 'output') disregard(withField, all);
       }
     consume(all, name);
@@ -220,11 +228,11 @@ export function accountForResults(all: readonly Operation[], reading: Reading): 
           continue;
         }
       } else {
-        reading.gaps.push(describeField('result', operations, resultOf));
+        reading.gaps.push(describeField('result', operations, resultOf, reading));
         const mayBeOutcome =
           f === 'cas' || (!mayBeRecorded && (are(/^[01]$/) || !are(/^-?[\d.]+$/)));
         if (mayBeOutcome)
-          for (const { end } of findUnusual(operations, resultOf)) end.type = 'info';
+          for (const { end } of findUnusual(operations, resultOf)) makeIndeterminate(end);
       }
     }
     for (const { end } of named) delete end.result;

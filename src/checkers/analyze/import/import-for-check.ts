@@ -1,4 +1,5 @@
 /** Interprets a history from another tool in one reading, and chooses what it is checked for. */
+import { given } from '../../../base/given.ts';
 import { isNilRead } from '../../../history/conventions/value-forms.ts';
 import type { History, HistoryEvent } from '../../../history/event.ts';
 import type { ReadHistory } from '../../../history/history-parser.ts';
@@ -20,6 +21,8 @@ import type { Reading } from '../reading.ts';
 import { withRawChecker } from './default-checkers.ts';
 import { chooseFinalCounts } from './final-counts.ts';
 import { withConditions, withOutcomes } from './interpret-operations.ts';
+import { accountForMicroFields } from './micro-fields.ts';
+import { accountForOuterFields } from './outer-fields.ts';
 import { type NormalizedHistory, normalizeHistory } from './normalize-history.ts';
 import { normalizeOperations } from './normalize-operations.ts';
 import { chooseReadArguments } from './read-arguments.ts';
@@ -69,7 +72,7 @@ export function interpretOperations(
     reading,
     initial: job.initials ?? job.request.initial,
   };
-  const raw = withRawChecker(read.history, job);
+  const raw = withRawChecker(accountForMicroFields(read.history, reading), job);
   const keepsValues = isRaw(job, raw.history);
   const isCustom = options.custom !== undefined;
   const normalized = keepsValues
@@ -85,15 +88,18 @@ export function interpretOperations(
   // With `--independent no`, the user states that every read returns the one object.
   const readsWholeObject = isLiteral || job.independent === 'no' || isCheckNamed(job, conditioned);
   const history = readsWholeObject ? conditioned : chooseReadArguments(conditioned, reading);
-  const initialized = applyInitialValues(job, history, false);
+  const outer = accountForOuterFields(read.outerFields ?? [], history, job, reading);
+  const initialized = applyInitialValues(outer.job, outer.history, false);
   const chosen =
     keepsValues || options.custom === 'model'
       ? { history: initialized.history, notes: [] }
       : normalizeOperations(initialized.history, job, reading);
   // The `--model` flag overrides the checkers that the operations imply.
-  const selected: History =
-    model === undefined ? chosen.history : { ...chosen.history, header: { hermes: 1 } };
-  const notes = [...normalized.notes, ...initialized.notes, ...chosen.notes];
+  const header = model === undefined ? chosen.history.header : ({ hermes: 1 } as const);
+  // The checkers of counters, and the output of a conversion, take the initial value from the header.
+  const { initial } = initialized;
+  const selected: History = { ...chosen.history, header: { ...header, ...given({ initial }) } };
+  const notes = [...normalized.notes, ...outer.notes, ...initialized.notes, ...chosen.notes];
   return { ...normalized, ...initialized, history: selected, notes, models, isLiteral };
 }
 

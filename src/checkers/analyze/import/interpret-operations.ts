@@ -9,8 +9,9 @@ import { accountForFields, accountForResults, interpretExpectedValues } from './
 import type { CheckJob } from '../check-types.ts';
 import { interpretOutcomes } from './outcomes.ts';
 import type { Reading } from '../reading.ts';
-import { fieldNames, listOperations } from './recorded-operations.ts';
+import { consume, fieldNames, fieldOf, listOperations } from './recorded-operations.ts';
 import { interpretColumn } from './unfamiliar-columns.ts';
+import { reportMissingValue } from './uninterpreted-fields.ts';
 import { interpretVersions, splitVersions } from './versions.ts';
 
 /** Decides how each operation ended. This precedes normalization, which joins statements into transactions. */
@@ -23,6 +24,9 @@ export function withOutcomes(
   const { hasDetails, hasRareField, names } = surveyEvents(history.events);
   if (!hasDetails && ![...names].some((f) => /acquire|lock/i.test(f))) return history;
   const operations = listOperations(history);
+  for (const name of isCustom ? [] : fieldNames(operations, 'status'))
+    if (reportMissingValue(operations, name, (op) => fieldOf(op, name), reading))
+      consume(operations, name);
   interpretOutcomes(operations, job, reading, isCustom);
   const mayBeJoined = hasRareField && history.events.some((event) => 'txn' in event);
   if (!isCustom)

@@ -14,7 +14,7 @@ import { isRead } from '../../../history/conventions/vocabulary.ts';
 import type { Reading } from '../reading.ts';
 import { type Operation, byName, rewrite, writtenValues } from './recorded-operations.ts';
 import { findTotals, recordTotals } from './running-totals.ts';
-import { reportMissingValue } from './uninterpreted-fields.ts';
+import { makeIndeterminate, reportMissingValue } from './uninterpreted-fields.ts';
 import { mayBeVersion, recordVersions } from './version-columns.ts';
 
 type Operations = readonly Operation[];
@@ -97,7 +97,7 @@ export function interpretColumn(
   if (role === 'version') recordVersions(all, name, cellIn);
   if (role === 'total') recordTotals(totals);
   if (conditional.length > 0 && !isAssumed) {
-    for (const { end } of conditional) if (end.type === 'ok') end.type = 'info';
+    for (const { end } of conditional) if (end.type === 'ok') makeIndeterminate(end);
     reading.gaps.push(
       `the field ${name} states a condition that was not checked. Use --assume ${name}=ignore if it does not matter, or record these updates as cas.`,
     );
@@ -139,11 +139,13 @@ function mayBeKey(all: Operations, cellOf: CellOf): boolean {
   if (all.some(({ f, invoke }) => f !== 'cas' && Array.isArray(invoke.value))) return false;
   if (all.every((op) => cellOf(op) === op.invoke.process || cellOf(op) === op.end.value))
     return false;
+  const anywhere = writtenValues(all);
   return [...Map.groupBy(all, cellOf).values()].every((part) => {
     if (part.some(({ f }) => f === 'add' || f === 'append')) return true;
     const written = writtenValues(part);
+    const isOwn = (text: string): boolean => written.has(text) || !anywhere.has(text);
     return part.every(
-      ({ f, end }) => !isRead(f) || isEmpty(end.value) || written.has(cellText(end.value)),
+      ({ f, end }) => !isRead(f) || isEmpty(end.value) || isOwn(cellText(end.value)),
     );
   });
 }

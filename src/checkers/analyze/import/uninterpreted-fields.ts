@@ -14,7 +14,7 @@ import {
 import { isRead } from '../../../history/conventions/vocabulary.ts';
 import { cellText } from '../../../history/import/rows/row-record.ts';
 import { itemsOf } from '../../../history/written.ts';
-import type { Reading } from '../reading.ts';
+import { formatRoles, type Reading } from '../reading.ts';
 import { labelOf } from './outcomes.ts';
 import { type Operation, byName, writtenValues } from './recorded-operations.ts';
 
@@ -22,20 +22,36 @@ type Operations = readonly Operation[];
 type ValueOf = (op: Operation) => unknown;
 
 /** Names the field and lists the roles that it may have in these operations, which are all of one kind. */
-export function describeField(name: string, operations: Operations, valueOf: ValueOf): string {
+export function describeField(
+  name: string,
+  operations: Operations,
+  valueOf: ValueOf,
+  reading: Reading,
+): string {
   const [{ f, invoke }] = operations as [Operation];
   const subject = name === 'result' ? 'the result' : `the field ${name}`;
   const example =
     findUnusual(operations, valueOf)
       .map(valueOf)
       .find((value) => !isZero(value)) ?? 'false';
-  const [role, ...others] = listRoles(f, name).filter((each) => each !== name);
+  const roles = listRoles(f, name).filter((each) => each !== name);
   const outcome = shellQuote(`${labelOf(name, example)}=unknown`);
   const asOutcome =
     typeof example === 'string'
       ? `, or what each value reports, as in --assume ${outcome} (or ok, failed, absent, mismatch)`
       : '';
-  return `${subject} of ${invoke.f} was not interpreted, and has values such as ${cellText(example).slice(0, 40)}. Use --map ${shellQuote(`ignore=${name}`)} if it does not matter. Otherwise, state its role, as in --map ${shellQuote(`${role}=${name}`)} (or ${others.join(', ')})${asOutcome}.`;
+  return `${subject} of ${invoke.f} ${adviseRoles(name, example, roles, reading)}${asOutcome}.`;
+}
+
+/** Returns the predicate of a sentence about an uninterpreted field, and registers its roles to be tried. */
+export function adviseRoles(
+  name: string,
+  example: unknown,
+  roles: readonly string[],
+  reading: Reading,
+): string {
+  const advice = formatRoles(name, reading.advice.getOrInsert(name, roles));
+  return `was not interpreted, and has values such as ${cellText(example).slice(0, 40)}. Use --map ${shellQuote(`ignore=${name}`)} if it does not matter. Otherwise, ${advice}`;
 }
 
 /** Returns the `--map` fields that an uninterpreted field of an operation may be, with the most likely one first. */
@@ -62,7 +78,13 @@ export function disregard(operations: Operations, all: Operations): void {
   const keys = new Set(operations.flatMap(({ f, invoke }) => (isRead(f) ? [] : [invoke.key])));
   const affected = all.filter(({ invoke }) => keys.has(undefined) || keys.has(invoke.key));
   for (const { end } of [...operations, ...affected])
-    if (end.type === 'ok' || end.mismatch === true) end.type = 'info';
+    if (end.type === 'ok' || end.mismatch === true) makeIndeterminate(end);
+}
+
+/** The mark keeps the operation in the count of those that succeeded. */
+export function makeIndeterminate(end: Operation['end']): void {
+  if (end.type === 'ok') end.disregarded = true;
+  end.type = 'info';
 }
 
 /**
@@ -75,7 +97,8 @@ export function reportMissingValue(
   valueOf: ValueOf,
   reading: Reading,
 ): boolean {
-  if (roleOf(name) !== undefined) return false;
+  const role = roleOf(name);
+  if (role !== undefined && role !== 'status') return false;
   const written = writtenValues(all);
   const holdsWritten = (op: Operation): boolean => written.has(cellText(valueOf(op)));
   const hasField = (op: Operation): boolean =>
@@ -86,7 +109,9 @@ export function reportMissingValue(
   const kinds = [...byName(all)].flatMap(([, kind]) => (kind.some(hasField) ? [kind] : []));
   const operations = kinds.flat();
   if (kinds[0] === undefined || !operations.every(lacksValue)) return false;
-  const description = describeField(name, kinds[0].filter(hasField), valueOf);
+  // A name such as `state` denotes a status, unless reads have written values in it.
+  if (role === 'status' && !operations.some((op) => isRead(op.f) && holdsWritten(op))) return false;
+  const description = describeField(name, kinds[0].filter(hasField), valueOf, reading);
   // An increment is 1 by default, and a pass would confirm that.
   if (operations.every(({ f }) => f === 'add')) {
     if (operations.some((op) => Number.isFinite(Number(valueOf(op)))))

@@ -8,6 +8,7 @@ import type { Independent } from '../../independent.ts';
 import type { TimeoutPolicy } from '../../timed-out.ts';
 import { CsvEvents } from '../readers/csv-events.ts';
 import { detectFileFormat, isNativeJson } from '../readers/sniff.ts';
+import { hasFence, readPreamble } from '../readers/surrounding-text.ts';
 import type { ColumnMap } from '../rows/fields.ts';
 import { createValueMap } from '../rows/value-map.ts';
 import { FormReader } from './form-reader.ts';
@@ -43,7 +44,9 @@ export function createColumnarImport(
 ): EventReader | undefined {
   // The templates of the columnar readers copy keys and values without translating them.
   if ([...createValueMap(map ?? {}).keys()].some((field) => field !== 'f')) return undefined;
-  const format = detectFileFormat(path, prefix.slice(0, 4096), map);
+  const start = prefix.slice(0, 4096);
+  if (hasFence(start) || readPreamble(start).length > 0) return undefined;
+  const format = detectFileFormat(path, start, map);
   const builder = new ColumnBuilder({ external: format !== 'jsonl', independent, timedOut });
   const hasCustomFieldNames = format === 'json' && (map !== undefined || !isNativeJson(prefix));
   // Transactions in tables are rare, so they are left to the general reader.

@@ -5,6 +5,7 @@
 import { ednRecord, isTruncatedTail } from '../readers/edn-events.ts';
 import { isIncomplete, parseFormAt } from '../../formats/edn.ts';
 import { jsonRecord } from '../readers/json-events.ts';
+import { withNamedMicros } from '../readers/named-micros.ts';
 import { parseRecord } from '../../formats/json-record.ts';
 import { hasStandardNames } from '../readers/named-fields.ts';
 import { CLOSE_MAP, NEWLINE, OPEN_MAP, SEMICOLON, valueEnd } from '../../columnar/characters.ts';
@@ -58,6 +59,7 @@ export class FormReader extends EventReader {
 
   /** Leaves the file to the general reader if its first event uses nonstandard field names such as `:k`. */
   protected override record(record: Record<string, unknown>, from: number, to: number): boolean {
+    if (withNamedMicros(record) !== record) return false;
     return (this.lastIndex >= 0 || hasStandardNames(record)) && super.record(record, from, to);
   }
 

@@ -16,12 +16,11 @@ import type { Json } from '../../formats/record-sink.ts';
 
 export class LogReader extends LineReader {
   readonly #sink = rejectingSink();
-  readonly #fields = new NamedFields(this.#sink, undefined);
   /**
    * Parses the lines that are not Jepsen events. If they contain events in another format, the file needs the general
    * reader.
    */
-  readonly #otherLines = new LogEvents(this.#fields);
+  readonly #otherLines = new LogEvents(new NamedFields(this.#sink, undefined));
 
   readonly #clock = new LogClock();
   /** Only the events that are read again as evidence need their times, and the first one, from which they count. */
@@ -45,7 +44,7 @@ export class LogReader extends LineReader {
   protected override line(text: string, from: number, to: number): boolean {
     const record = this.parse(text);
     if (record === undefined)
-      return tryParse(() => this.#otherLines.line(text.trimEnd())) && this.#fields.count === 0;
+      return tryParse(() => this.#otherLines.line(text.trimEnd())) && this.#otherLines.count === 0;
     if (record['process'] === 'nemesis')
       return this.record({ ...record, time: this.#clock.read(text) }, from, to);
     const processStart = findProcessField(this.bytes, from);

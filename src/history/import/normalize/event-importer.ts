@@ -6,6 +6,7 @@ import type { Json, RecordSink } from '../../formats/record-sink.ts';
 import type { LocatedRecord, RecordImporter } from '../../record-importer.ts';
 import type { TimeoutPolicy } from '../../timed-out.ts';
 import { jsonRecord } from '../readers/json-events.ts';
+import { withNamedMicros } from '../readers/named-micros.ts';
 import type { Row } from '../rows/order-by-time.ts';
 import { parseTimestamp } from '../rows/timestamps.ts';
 import { EventNormalizer } from './event-normalizer.ts';
@@ -23,6 +24,9 @@ export class EventImporter implements RecordImporter {
   readonly #isPart: boolean;
   /** The records that are held back until they can be sorted. */
   readonly #unsorted: Row[] = [];
+  /** The index of the first record, until another one differs from it. */
+  #constantIndex: unknown;
+  #isFirst = true;
 
   constructor(timedOut: TimeoutPolicy = 'failed', order?: Ordering, isPart = false) {
     this.#normalizer = new EventNormalizer(timedOut);
@@ -35,7 +39,9 @@ export class EventImporter implements RecordImporter {
   }
 
   convertValues(parsed: Json): Json {
-    return Object.values(parsed).some(needsNormalizing) ? jsonRecord(parsed) : parsed;
+    return Object.values(parsed).some(needsNormalizing)
+      ? withNamedMicros(jsonRecord(parsed))
+      : parsed;
   }
 
   isNormal(record: Json): boolean {
@@ -43,7 +49,7 @@ export class EventImporter implements RecordImporter {
   }
 
   accept(record: Json, text: string, line: number, clock: EventClock): boolean {
-    if (this.#isPart) delete record['index'];
+    if (this.#isPart || this.#isUnassigned(record['index'])) delete record['index'];
     if (typeof this.#order === 'function') {
       this.#unsorted.push({ record, at: parseTimestamp(record['time']), run: null, text, line });
       return false;
@@ -51,6 +57,14 @@ export class EventImporter implements RecordImporter {
     if (!this.#normalizer.normalize(record, text, line)) return false;
     if (this.#order === 'detect' && clock.goesBack(record)) throw new OutOfOrder();
     return true;
+  }
+
+  /** A program that never assigns the index writes its default, such as 0 or −1, in every event. */
+  #isUnassigned(index: unknown): boolean {
+    const isRepeated = index !== undefined && index === this.#constantIndex;
+    this.#constantIndex = this.#isFirst || isRepeated ? index : undefined;
+    this.#isFirst = false;
+    return isRepeated || index === -1;
   }
 
   *release(sink: RecordSink): Iterable<LocatedRecord> {

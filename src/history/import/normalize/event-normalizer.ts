@@ -8,7 +8,12 @@ import { isAnnotation, significantFields, splitVersion } from '../../conventions
 import { normalizeOperationName, parseEventType } from '../../conventions/vocabulary.ts';
 import { NameSet } from '../../name-set.ts';
 import { numberIn } from '../../conventions/canonical-text.ts';
-import { isMicros, MICRO_OPERATION_NAMES, withCasPair } from '../../conventions/value-forms.ts';
+import {
+  hasNestedMaps,
+  isMicros,
+  MICRO_OPERATION_NAMES,
+  withCasPair,
+} from '../../conventions/value-forms.ts';
 import { CLIENT_FIELD_HINT, asConcurrentEvents, knownOrderNote } from '../rows/untimed.ts';
 import type { LocatedRecord } from '../../record-importer.ts';
 import { type TimeoutPolicy, isTimeoutError, timedOutNote } from '../../timed-out.ts';
@@ -50,6 +55,8 @@ export class EventNormalizer {
     const { process, error } = json;
     if (process === 'nemesis' || process === 'final') return true;
     const { type, f } = json;
+    // Micro-operations are recognized by their form, whatever the name of their field.
+    if (json['value'] === undefined) json['value'] = Object.values(json).find(isMicros);
     for (const name in json)
       if (!EVENT_FIELDS.has(name) && isAnnotation(name, json[name], f)) this.annotations.add(name);
     const fields = significantFields(json);
@@ -105,6 +112,7 @@ export class EventNormalizer {
     const { f, value } = json;
     if (!this.#hasInvocations || !this.#normalNames.has(f as string)) return false;
     if (!Array.isArray(value)) return true;
+    if (hasNestedMaps(value)) return false;
     if (f !== 'txn' && splitVersion(value) !== undefined) return false;
     if (f === 'read' || f === 'write') return !isMicros(value);
     for (let i = 0; i < value.length; i++) {

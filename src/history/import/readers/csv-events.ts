@@ -275,7 +275,7 @@ function toHalfWidth(cell: string): string {
 }
 
 /** Parses a list in JSON, Python or EDN syntax, or returns the text unchanged. */
-function parseList(cell: string): unknown {
+export function parseList(cell: string): unknown {
   try {
     return /^\(|'/.test(cell) ? parsePrinted(cell) : parseJson(cell);
   } catch {

@@ -1,15 +1,13 @@
 /**
  * Reads Jepsen's EDN histories incrementally. Events are maps, optionally tagged (`#jepsen.history.Op{…}`). They may be
- * on one or several lines each, or in one vector that may itself be inside a map (`{:history […]}`).
+ * on one or several lines each, or in one vector. A map around that vector (`{:history […]}`) is parsed at once.
  */
 import { BracketScanner } from '../../bracket-scanner.ts';
 import { type Edn, EdnError, EdnMap, EdnReader, ednValue } from '../../formats/edn.ts';
+import type { Json } from '../../formats/record-sink.ts';
+import { Documents } from './documents.ts';
 import type { NamedFields } from './named-fields.ts';
 import { PlainEdn } from '../../formats/plain-edn.ts';
-
-/** Matches the start of a map that wraps a history, up to the bracket before the events. */
-const HISTORY_WRAPPER =
-  /\{(?:(?!:type|:process)[^]){0,2000}?:(?:history|operations|ops|events)\s*(?=\[\s*[{#])/y;
 
 /** An incomplete EDN form with more characters than this is not parsed again until its brackets are balanced. */
 const LONG_FORM_LENGTH = 1 << 18;
@@ -17,22 +15,27 @@ const LONG_FORM_LENGTH = 1 << 18;
 /** Parses an EDN history in chunks. */
 export class EdnEvents {
   readonly #fields: NamedFields;
+  readonly #documents: Documents;
   readonly #plain = new PlainEdn();
   /** The text of an EDN form that continues in the next chunk, and the line on which that form starts. */
   #rest = '';
   #line = 1;
   /** Tracks the brackets of a long incomplete form, so that the form is not parsed again for every chunk. */
   #brackets: BracketScanner | undefined;
-  /** Whether the history is nested in a map or in code such as `(def h (h/history […]))`. */
+  /** Whether the history is nested in code such as `(def h (h/history […]))`. */
   #isNested = false;
-
-  /** Whether events have been found outside any wrapping map, in which case later maps cannot be wrappers either. */
-  get #isFlat(): boolean {
-    return !this.#isNested && this.#fields.count > 0;
-  }
 
   constructor(fields: NamedFields) {
     this.#fields = fields;
+    this.#documents = new Documents(fields, {
+      toRecord: (json) => ednRecord(sources.get(json) ?? null) ?? json,
+      take: (record, text, line) => this.#event(record, text, line),
+    });
+  }
+
+  /** The number of events found so far. */
+  get count(): number {
+    return this.#documents.count;
   }
 
   /** Consumes a chunk that ends with a line break or a closing brace. */
@@ -75,14 +78,13 @@ export class EdnEvents {
         this.#isNested ||= c === '(' && /[a-z]/.test(reader.peek());
         continue;
       }
-      if (c === '{' && !this.#isFlat && this.#skipWrapper(reader, buffered)) continue;
-      if (c === '}' && this.#isNested) {
-        reader.at++;
-        continue;
-      }
       const form = this.#next(reader, buffered);
       if (form === undefined) break;
-      this.#event(ednRecord(form), buffered.slice(start, reader.at));
+      const text = buffered.slice(start, reader.at);
+      // A map after the first event is neither a wrapper nor a header.
+      if (form instanceof EdnMap && this.#fields.count === 0 && !isVerdict(form))
+        this.#documents.add({ json: toJson(form) as Json, text, line: this.#line });
+      else this.#event(ednRecord(form), text);
     }
     countLinesTo(reader.at);
     this.#rest = buffered.slice(reader.at);
@@ -124,15 +126,8 @@ export class EdnEvents {
         );
       sink.truncated(this.#line);
     }
+    this.#documents.finish(!this.#isNested);
     this.#fields.finish();
-  }
-
-  #skipWrapper(reader: EdnReader, buffered: string): boolean {
-    HISTORY_WRAPPER.lastIndex = reader.at;
-    if (!HISTORY_WRAPPER.test(buffered)) return false;
-    reader.at = HISTORY_WRAPPER.lastIndex;
-    this.#isNested = true;
-    return true;
   }
 
   #next(reader: EdnReader, buffered: string): Edn | undefined {
@@ -148,14 +143,33 @@ export class EdnEvents {
     }
   }
 
-  #event(record: Record<string, unknown> | undefined, text: string): void {
-    if (this.#isNested && record?.['type'] === undefined) return;
+  #event(record: Record<string, unknown> | undefined, text: string, line = this.#line): void {
+    if (this.#isNested && record?.['type'] === undefined && !this.#fields.isEvent(record ?? {}))
+      return;
     // Jepsen's generators emit `:log` and `:sleep` entries, which are not client operations.
     if (record?.['type'] === 'log' || record?.['type'] === 'sleep') return;
-    if (record === undefined)
-      return this.#fields.sink.reject('expected an event map.', text, this.#line);
-    this.#fields.record(record, text, this.#line);
+    if (record === undefined) return this.#fields.sink.reject('expected an event map.', text, line);
+    this.#fields.record(record, text, line);
   }
+}
+
+/** Returns whether a map is the result of a Jepsen checker, whose lists of operations are only evidence. */
+function isVerdict(form: EdnMap): boolean {
+  const hasHistory = ['history', 'operations', 'ops', 'events'].some((name) => form.get(name));
+  return form.get('valid?') !== undefined && !hasHistory;
+}
+
+/** The map from which each object was converted, because only the map has the keys and sets of an event's values. */
+const sources = new WeakMap<Json, EdnMap>();
+
+function toJson(form: Edn): unknown {
+  if (!(form instanceof EdnMap)) return Array.isArray(form) ? form.map(toJson) : form;
+  const names = form.items.filter((_, i) => i % 2 === 0);
+  const json = Object.fromEntries(
+    names.map((name, i) => [toText(name), toJson(form.items[2 * i + 1] as Edn)]),
+  );
+  sources.set(json, form);
+  return json;
 }
 
 /** Matches an event written as a call to one of Knossos's constructors, such as `(invoke-op 0 :write 1)`. */
@@ -184,7 +198,7 @@ export function ednRecord(form: Edn): Record<string, unknown> | undefined {
   for (let i = 0; i < items.length; i += 2) {
     const key = items[i] as Edn;
     const value = items[i + 1] as Edn;
-    if (typeof key === 'string') record[key] = key === 'error' ? errorText(value) : ednValue(value);
+    if (typeof key === 'string') record[key] = key === 'error' ? toText(value) : ednValue(value);
   }
   const nemesisValue = form.get('value');
   if (record['process'] === 'nemesis' && nemesisValue instanceof EdnMap)
@@ -197,7 +211,7 @@ function fromVector([process, type, f, value = null, error]: readonly Edn[]):
   | Record<string, unknown>
   | undefined {
   if (typeof f !== 'string' || typeof type !== 'string' || !EVENT_TYPES.has(type)) return undefined;
-  return { process, type, f, value: ednValue(value), ...(error && { error: errorText(error) }) };
+  return { process, type, f, value: ednValue(value), ...(error && { error: toText(error) }) };
 }
 
 const EVENT_TYPES = new Set(['invoke', 'ok', 'fail', 'info']);
@@ -223,6 +237,6 @@ function toNemesisValue(form: Edn): unknown {
   );
 }
 
-function errorText(form: Edn): string {
+function toText(form: Edn): string {
   return typeof form === 'string' ? form : JSON.stringify(ednValue(form));
 }

@@ -38,11 +38,19 @@ const EVENT_TYPE_FIELD = /^(event|type|kind|entry)$/i;
 
 type Entries = [string, unknown][];
 
-/** Returns the event with its nested fields flattened. */
-export function flattenEvent(event: Json): Json {
+/**
+ * Returns the event with its nested fields flattened. `containers` has the paths of the objects that are known to hold
+ * fields rather than a value, and receives those that name an operation.
+ */
+export function flattenEvent(event: Json, containers: Set<string>): Json {
   const entries = Object.entries(event);
   if (!entries.some(([name, x]) => isObject(x) || LABELS.test(name))) return event;
-  return Object.fromEntries(entries.flatMap(([name, x]) => flattenField(name, x)));
+  for (const [name, x] of entries)
+    if (name !== 'value' && VALUE_FIELD.test(name) && isObject(x) && ('op' in x || 'f' in x))
+      containers.add(name);
+  const open = ([name, x]: Entries[number]): Entries =>
+    containers.has(name) && isObject(x) ? prefixFields(name, x).flatMap(open) : [[name, x]];
+  return Object.fromEntries(entries.flatMap(([name, x]) => flattenField(name, x)).flatMap(open));
 }
 
 /**
@@ -70,8 +78,9 @@ function flattenField(name: string, raw: unknown): Entries {
   if (!isObject(x)) return [[name, x]];
   if (RESPONSE_FIELD.test(name)) return flattenResponse(name, x);
   if (REQUEST_FIELD.test(name)) return flattenRequest(name, x);
-  const client = CLIENT_FIELD.test(name) ? (x['id'] ?? x['name']) : undefined;
-  if (client !== undefined) return [[name, client]];
+  const { id, name: label, ...details } = x;
+  const client = CLIENT_FIELD.test(name) ? (id ?? label) : undefined;
+  if (client !== undefined) return [[name, client], ...prefixFields(name, details)];
   const [only, ...others] = Object.entries(x);
   const [type, payload] = only ?? [];
   if (

@@ -66,7 +66,7 @@ function createExternalReader(
         reads: 'objects',
         push: (chunk) => objects.push(chunk),
         ...(objects instanceof EdnEvents && { pushAscii: (chunk) => objects.pushAscii(chunk) }),
-        countEvents: () => fields.count,
+        countEvents: () => objects.count,
         finish: () => objects.finish(),
       };
     }

@@ -6,8 +6,8 @@ import { plural } from '../../../base/format.ts';
 import { parseJson } from '../../exact-numbers.ts';
 import { isMicros } from '../../conventions/value-forms.ts';
 import { countKnownFields } from '../rows/fields.ts';
-import { unwrapEvents, holdsEvents, lacksClient } from './json-wrappers.ts';
-import { jsonRecord } from './json-events.ts';
+import { Documents } from './documents.ts';
+import { unwrapEvents, lacksClient } from './json-wrappers.ts';
 import type { NamedFields } from './named-fields.ts';
 import { PlainJson } from '../../formats/plain-json.ts';
 import { dataClassBracket, isPrinted, parsePrinted } from '../rows/printed.ts';
@@ -45,6 +45,7 @@ const RESCANS_MAX = 20;
 /** Finds the objects in chunks of text that end with a line break or a closing brace. */
 export class JsonObjects {
   readonly #fields: NamedFields;
+  readonly #documents: Documents;
   /** The input that has not been consumed yet, followed by the offset up to which it has been scanned. */
   #text = '';
   #at = 0;
@@ -81,7 +82,16 @@ export class JsonObjects {
     this.#line = line;
     this.#fields = fields;
     this.#amongText = amongText;
+    this.#documents = new Documents(fields, {
+      toRecord: (json) => fields.fromJson(json),
+      take: (record, text, at) => this.#event(record, text, at),
+    });
     if (amongText) this.#brackets = [OPEN, CLOSE];
+  }
+
+  /** The number of events found so far. */
+  get count(): number {
+    return this.#documents.count;
   }
 
   /** Whether the input so far ends inside an unclosed object. */
@@ -147,16 +157,17 @@ export class JsonObjects {
   }
 
   finish(): void {
-    const [first] = this.#skippedLines;
-    if (first !== undefined)
-      this.#fields.sink.note(
-        `skipped ${plural(this.#skippedLines.length, 'object')} without a complete event, the first on line ${first}`,
-      );
     for (let rescans = 0; this.#amongText && this.isOpen && rescans < RESCANS_MAX; rescans++) {
       this.#backtrack();
       this.#at++;
       this.push('');
     }
+    this.#documents.finish(!this.#amongText);
+    const [first] = this.#skippedLines;
+    if (first !== undefined)
+      this.#fields.sink.note(
+        `skipped ${plural(this.#skippedLines.length, 'object')} without a complete event, the first on line ${first}`,
+      );
     if (this.isOpen) this.#fields.sink.truncated(this.#beginLine);
     this.#fields.finish();
   }
@@ -248,27 +259,24 @@ export class JsonObjects {
         text,
         line,
       );
-    const isEvent = (item: Json): boolean => this.#fields.isEvent(jsonRecord(item));
-    const wrappedEvents = unwrapEvents(json, isEvent);
-    if (wrappedEvents === undefined) {
-      if (holdsEvents(json, isEvent) && !isEvent(json)) {
-        // In a log, a list of events that follows individual events is probably a summary of them, so it is skipped.
-        if (!this.#amongText || this.#fields.count === 0)
-          this.#fields.rejectMultipleRuns(text, line);
-        this.#skippedLines.push(line);
-        return true;
-      }
-      this.#event(json, text, line);
+    const fields = this.#fields;
+    const events = unwrapEvents(json, (item) => fields.isEvent(fields.fromJson(item)));
+    if (events !== undefined) {
+      if (events.length > 1) fields.runs.nextList(json);
+      for (const event of events)
+        this.#documents.add({ json: event, text: JSON.stringify(event), line });
       return true;
     }
-    if (this.#fields.runs.isOther(json)) this.#fields.rejectMultipleRuns(text, line);
-    if (wrappedEvents.length > 1) this.#fields.runs.nextList(json);
-    for (const event of wrappedEvents) this.#event(event, JSON.stringify(event), line);
+    const lists = this.#documents.find(json);
+    // In a log, lists of events that follow individual events are probably a summary of them, so they are skipped.
+    if (this.#amongText && fields.count > 0 && lists.some(({ separateAt }) => separateAt >= 0))
+      this.#skippedLines.push(line);
+    else this.#documents.add({ json, text, line }, lists);
     return true;
   }
 
-  #event(json: Json, text: string, line: number): void {
-    const record = this.#withClient(jsonRecord(json));
+  #event(converted: Json, text: string, line: number): void {
+    const record = this.#withClient(converted);
     if (!this.#amongText || this.#fields.isEvent(record)) this.#fields.record(record, text, line);
     else if (countKnownFields(Object.keys(record)) > 2) this.#skippedLines.push(line);
   }
@@ -277,7 +285,7 @@ export class JsonObjects {
   #withClient(record: Json): Json {
     if (this.#listDepth !== 2) return record;
     if (this.#hasClientLists === undefined) {
-      const values = Object.values(record);
+      const values = Object.values(this.#fields.withMicros(record));
       this.#hasClientLists =
         values.some(isMicros) && !values.some(isInvocationType) && lacksClient(record);
       if (this.#hasClientLists)

@@ -1,111 +1,24 @@
-/**
- * Extracts events from a JSON object that wraps them: a list next to other fields, one list per client, the columns of
- * a data frame, or Porcupine's visualization data.
- */
+/** Extracts events from JSON with a fixed layout: an entry of a log, a data frame, or Porcupine's own data. */
 import { parseJson } from '../../exact-numbers.ts';
 import { countKnownFields } from '../rows/fields.ts';
-import { LABELS } from './flatten.ts';
 import { isObject } from '../../../base/json.ts';
-import { isOperation } from '../../conventions/vocabulary.ts';
 import type { Json } from '../../formats/record-sink.ts';
 
-/** Matches the names of per-client lists, such as `client-0`, `c0` or `0`. */
-const CLIENT_LIST_NAME = /client|process|worker|thread|session|^[cnptw]?\d+$/i;
-/** The names of the lists in which tracing systems such as OpenTelemetry group the spans of one call. */
-const SPAN_LIST_NAMES = ['spans', 'scopeSpans'];
-/** Returns whether a list is named after one kind of operation, such as `reads`. */
-const isOperationListName = (name: string): boolean =>
-  isOperation(name.toLowerCase().replace(/s$/, ''));
-
-/**
- * Returns the events inside an object, or undefined if it is not a wrapper. `isEvent` recognizes an event, and
- * `parentName` is the name of the list that contains the object.
- */
+/** Returns the events inside an object, or undefined if it has none of these layouts. */
 export function unwrapEvents(
   json: Json,
   isEvent: (json: Json) => boolean,
-  parentName = '',
 ): readonly Json[] | undefined {
-  const rows =
+  return (
     fromPorcupineVisualization(json) ??
     fromPorcupineEvent(json) ??
     fromLogString(json, isEvent) ??
-    fromDataFrame(json);
-  if (rows !== undefined) return rows;
-  if (['type', ':type', 'f', 'op'].some((name) => name in json)) return undefined;
-  const lists = Object.entries(json).filter(
-    (entry): entry is [string, Json[]] => isList(entry[1]) && !LABELS.test(entry[0]),
-  );
-  const [first] = lists;
-  if (first === undefined) return unwrapNested(json, isEvent);
-  const client = json['client'] ?? json['process'];
-  if (client !== undefined && isEvent(json)) return undefined;
-  const [name, list] = first;
-  const itemsAreGroups = list.every((item) => Object.values(item).some(isList) && !isEvent(item));
-  if (lists.length === 1 && !itemsAreGroups)
-    return assignClient(
-      list.flatMap((item) => fromLogString(item, isEvent) ?? [item]),
-      client ?? (CLIENT_LIST_NAME.test(parentName) ? (json['id'] ?? json['name']) : undefined),
-      name,
-    );
-  const [only, ...others] = list;
-  if (lists.length === 1 && others.length === 0) return unwrapEvents(only as Json, isEvent, name);
-  // Several lists form one history only if they are per client, per operation type or per trace. Other lists may be
-  // separate runs.
-  const isTrace = SPAN_LIST_NAMES.some((part) => list.every((item) => part in item));
-  if (
-    !isTrace &&
-    !lists.every(([each]) => CLIENT_LIST_NAME.test(each) || isOperationListName(each))
-  )
-    return undefined;
-  const groups = lists.map(([client, each]) =>
-    each.flatMap(
-      (item) => unwrapEvents(item, isEvent, client) ?? assignClient([item], undefined, client),
-    ),
-  );
-  return groups.every((group) => group.every(isWholeOperation)) ? groups.flat() : undefined;
-}
-
-/** Returns the events in the only nested object that has any, as in `{"history":{"events":[…]}}`. */
-function unwrapNested(json: Json, isEvent: (json: Json) => boolean): readonly Json[] | undefined {
-  const [only, ...others] = Object.entries(json).filter(
-    ([, x]) => isObject(x) && holdsEvents(x, isEvent),
-  );
-  if (only === undefined || others.length > 0) return undefined;
-  return unwrapEvents(only[1] as Json, isEvent, only[0]);
-}
-
-/** Returns whether the object's lists, or lists nested in them, contain events. */
-export function holdsEvents(json: Json, isEvent: (json: Json) => boolean, depth = 2): boolean {
-  if (depth === 0) return false;
-  return Object.values(json).some(
-    (x) => isList(x) && x.some((item) => isEvent(item) || holdsEvents(item, isEvent, depth - 1)),
+    fromDataFrame(json)
   );
 }
 
 function isList(x: unknown): x is Json[] {
   return Array.isArray(x) && x.length > 0 && x.every(isObject);
-}
-
-/** Returns whether an object has at least three recognizable fields, which suffices to describe a whole operation. */
-function isWholeOperation(json: Json): boolean {
-  return countKnownFields(Object.keys(json)) > 2;
-}
-
-/**
- * Sets the client of the operations in a per-client list that lack one, using the client's ID or else the name of the
- * list.
- */
-function assignClient(list: readonly Json[], id: unknown, name: string): readonly Json[] {
-  const client = id ?? (CLIENT_LIST_NAME.test(name) ? name : undefined);
-  return list.map((event) =>
-    typeof client === 'object' ||
-    client === undefined ||
-    !isWholeOperation(event) ||
-    !lacksClient(event)
-      ? event
-      : { process: client, ...event },
-  );
 }
 
 /** Returns whether an object has no field for the client. */
@@ -141,7 +54,10 @@ function fromPorcupineEvent({ Kind, Value, Id }: Json): readonly Json[] | undefi
  * Extracts a JSON event that a container or service log stores as a string in a field such as `message`. If the log
  * entry is itself an event, that string is ignored.
  */
-function fromLogString(json: Json, isEvent: (json: Json) => boolean): readonly Json[] | undefined {
+export function fromLogString(
+  json: Json,
+  isEvent: (json: Json) => boolean,
+): readonly Json[] | undefined {
   for (const name of ['log', 'message', 'msg', 'MESSAGE', 'textPayload']) {
     const text = json[name];
     if (typeof text !== 'string' || !/^\s*\{\s*"/.test(text)) continue;

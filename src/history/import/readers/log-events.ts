@@ -71,7 +71,7 @@ export class LogEvents {
 
   /** The number of events found so far. */
   get count(): number {
-    return this.#events + this.#fields.count;
+    return this.#events + this.#objects.count;
   }
 
   line(raw: string): void {

@@ -2,6 +2,7 @@
  * Maps event objects from other programs, such as `{"client":0,"op":"write",…}`, to standard fields using `--map` or
  * else their names. Events that already use Jepsen's names pass through unchanged.
  */
+import { shellQuote } from '../../../base/shell-quote.ts';
 import { isMicros } from '../../conventions/value-forms.ts';
 import {
   type ColumnMap,
@@ -13,6 +14,8 @@ import {
   formatColumnMap,
 } from '../rows/fields.ts';
 import type { Json, RecordSink } from '../../formats/record-sink.ts';
+import { jsonRecord } from './json-events.ts';
+import { withNamedMicros } from './named-micros.ts';
 import { Rows } from '../rows/rows.ts';
 import { MultipleRunDetector } from '../rows/multiple-runs.ts';
 import { type ParsedCall, fromArguments, withCall } from '../rows/call-syntax.ts';
@@ -27,10 +30,19 @@ export class NamedFields {
   readonly rows: Rows;
   /** A cache of the field mapping for each distinct set of field names. Most files have only a few such sets. */
   readonly #columns = new Map<string, FieldColumns>();
-  /** The fields that `--map` names but that no record has contained so far. */
-  readonly #unseenFields: Set<string>;
-  /** The field names of the first record. */
-  #names: readonly string[] = [];
+  /** The field names of all records and their micro-operations. */
+  readonly #names = new Set<string>();
+  /** The paths of the nested objects whose fields are the event's own. */
+  readonly #containers = new Set<string>();
+  /** The path of `--map events=PATH`, and whether a list had it. */
+  readonly eventsPath: string | undefined;
+  hasEventsPath = false;
+  /**
+   * The first list of micro-operations and the clients so far. It becomes null once something shows that such lists are
+   * transactions rather than all operations of a client.
+   */
+  #doubtfulList: { name: string; text: string; line: number } | null | undefined;
+  readonly #clients = new Set<unknown>();
   /**
    * The mappings from event fields to the file's field names that were inferred, in `--map` syntax, for a note to the
    * user.
@@ -41,8 +53,11 @@ export class NamedFields {
 
   constructor(sink: RecordSink, map: ColumnMap | undefined) {
     this.sink = sink;
-    this.#map = map;
-    this.#unseenFields = new Set(mappedColumns(map ?? {}).map(([field]) => field));
+    const { events, ...others } = map ?? {};
+    this.eventsPath = events?.replace(/^\./, '').replaceAll(/\[(\d+)\]/g, '.$1');
+    this.#map = Object.keys(others).length === 0 ? undefined : others;
+    for (const [, column] of mappedColumns(others))
+      for (const { index } of column.matchAll(/\./g)) this.#containers.add(column.slice(0, index));
     this.rows = new Rows(sink, map);
   }
 
@@ -54,12 +69,25 @@ export class NamedFields {
     this.sink.record(record, text, line);
   }
 
+  fromJson(json: Json): Json {
+    return jsonRecord(json, this.#containers);
+  }
+
+  withMicros(record: Json): Json {
+    return withNamedMicros(record, this.#map);
+  }
+
+  /** Unlike `isEvent`, this accepts Jepsen's events that lack a process or an operation. */
+  mayBeFirstEvent(record: Json): boolean {
+    return hasStandardNames(record) || this.isEvent(record);
+  }
+
   /** Returns whether the object is an event. A completion may omit the operation name. */
   isEvent(record: Json): boolean {
+    if (Object.values(this.withMicros(record)).some(isMicros)) return true;
     const names = Object.keys(record);
     if (this.#map !== undefined && mappedColumns(this.#map).length > 0)
       return mappedColumns(this.#map).some(([, name]) => findColumn(name, names) !== -1);
-    if (isMicros(record['value'])) return true;
     const values = Object.values(record);
     const columns = resolveColumns(names, {}, { values, mayOmitOperation: this.count > 0 });
     if (typeof columns === 'string') return false;
@@ -69,7 +97,8 @@ export class NamedFields {
   /** The number of events consumed. */
   count = 0;
 
-  record(record: Json, text: string, line: number): void {
+  record(original: Json, text: string, line: number): void {
+    const record = withNamedMicros(original, this.#map, this.#names);
     this.count++;
     this.isStandard ??= this.#map === undefined && hasStandardNames(record);
     if (this.isStandard) return this.sink.record(record, text, line);
@@ -82,27 +111,70 @@ export class NamedFields {
     }
     const values = Object.values(record);
     if (this.runs.goesBackInTime(columns, values)) this.rejectMultipleRuns(text, line);
+    if (record !== original) this.#observeList(columns, names, values, { text, line });
     const call = findCall(columns, values, names);
     if (call === undefined) return this.rows.take(columns, values, text, line, names);
     this.rows.take(...withCall(columns, values, call), text, line, names);
   }
 
-  rejectMultipleRuns(text: string, line: number): never {
+  #observeList(
+    { process = -1, value = -1, txn, type, start }: FieldColumns,
+    names: readonly string[],
+    values: readonly unknown[],
+    location: { text: string; line: number },
+  ): void {
+    const name = names[value] ?? '';
+    const isBare = [txn, type, start].every((at) => at === undefined);
+    const isNewClient = this.#clients.size < this.#clients.add(values[process]).size;
+    const isNamed =
+      this.#map?.['value'] !== undefined || /txn|transaction|mops|micro|^value$/i.test(name);
+    const isPerClient =
+      isBare && isNewClient && process !== -1 && !/id$/i.test(names[process] ?? '');
+    if (isNamed || (this.count > 1 && !isPerClient)) this.#doubtfulList = null;
+    else if (this.#doubtfulList === undefined) this.#doubtfulList = { name, ...location };
+  }
+
+  /** `lists` are those among which `--map events=PATH` can select. */
+  rejectMultipleRuns(
+    text: string,
+    line: number,
+    lists: readonly { path: readonly string[] }[] = [],
+  ): never {
+    const paths = lists.map(({ path }) => shellQuote(path.join('.')));
+    const others =
+      paths.length > 1
+        ? ` (or ${paths.slice(1, 6).join(', ')}${paths.length > 6 ? ', …' : ''})`
+        : '';
+    const advice = `select one with --map events=${paths[0]}${others}`;
+    if (this.eventsPath !== undefined && !this.hasEventsPath)
+      this.sink.reject(
+        `there is no list of operations at "${this.eventsPath}"${paths.length > 0 ? `: ${advice}` : ''}.`,
+        text,
+        line,
+      );
     return this.sink.reject(
-      'the file has several lists, which may be separate runs or contain more than operations: save the operations of one run as a single list in its own file.',
+      `the file has several lists of operations, which may be separate runs: ${paths.length > 0 ? `${advice}, or ` : ''}save the operations of one run as a single list in its own file.`,
       text,
       line,
     );
   }
 
   finish(): void {
-    const [field = ''] = this.#unseenFields;
-    const name = this.#map?.[field];
+    if (this.eventsPath !== undefined && !this.hasEventsPath) this.rejectMultipleRuns('', 1);
+    const names = [...this.#names];
+    for (const [field, name] of mappedColumns(this.#map ?? {}))
+      if (findColumn(name, names) === -1)
+        this.sink.reject(
+          `there is no field "${name}" for --map ${field}=${name}; the fields are ${names.join(', ')}.`,
+          '',
+          1,
+        );
+    const { name, text = '', line = 1 } = this.#doubtfulList ?? {};
     if (name !== undefined)
       this.sink.reject(
-        `there is no field "${name}" for --map ${field}=${name}; the fields are ${this.#names.join(', ')}.`,
-        '',
-        1,
+        `the operations in ${name} have neither times nor event types. If each such list is one transaction, use --map value=${name}. Otherwise, name their fields with --map process=FIELD,start=FIELD,end=FIELD.`,
+        text,
+        line,
       );
     if (this.#inferred.size > 0)
       this.sink.note(
@@ -116,9 +188,8 @@ export class NamedFields {
     const map = this.#map ?? {};
     // A field from `--map` may be missing in this event but present in others, so only the present ones are resolved.
     const presentMappings = mappedColumns(map).filter(([, name]) => findColumn(name, names) !== -1);
-    for (const [field] of presentMappings) this.#unseenFields.delete(field);
+    for (const name of names) this.#names.add(name);
     const isFirstLayout = this.#columns.size === 0;
-    if (isFirstLayout) this.#names = names;
     if (isFirstLayout && names.includes('valid?'))
       this.sink.reject(
         "this is the output of a Jepsen checker, not a history: pass that test's history.edn instead.",
@@ -134,7 +205,8 @@ export class NamedFields {
     };
     const columns = resolveColumns(names, effectiveMap, {
       values,
-      mayOmitOperation: !isFirstLayout || txnField !== undefined,
+      mayOmitOperation: !isFirstLayout,
+      isTransaction: txnField !== undefined,
     });
     if (typeof columns === 'string') return this.sink.reject(columns, text, line);
     if (isFirstLayout) this.rows.named(names, columns);
@@ -155,7 +227,7 @@ function findCall(
 ): ParsedCall | undefined {
   const name = values[f];
   const args = values[value];
-  if (f === -1 && isMicros(args)) return { f: 'txn', value: args };
+  if (f === -1 && isMicros(args)) return { f: 'txn' };
   const hasArgumentList = Array.isArray(args) && /^(?:args|arguments)$/i.test(names[value] ?? '');
   return hasArgumentList && typeof name === 'string' ? fromArguments(name, args) : undefined;
 }

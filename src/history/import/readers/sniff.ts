@@ -68,6 +68,16 @@ export function detectFormat(prefix: string, map: ColumnMap | undefined): Format
   return format === 'log' && !isJepsenLog && !JSON_OBJECT.test(prefix) ? 'csv' : format;
 }
 
+/** Returns whether a part of a text may hold events, unlike prose or a command. */
+export function mayHoldEvents(text: string): boolean {
+  const prefix = text.trimStart().slice(0, 4096);
+  // A heading, a link or a remark in parentheses would pass for EDN.
+  if (prefix === '' || /^(?:#+ |\[[^\]]*\]\(|\([a-z]+ [a-z]+ [a-z])/i.test(prefix))
+    return hasSnippet(prefix) || JSON_OBJECT.test(prefix);
+  const hasPairs = /^(?:.*\s)?\w+=\S+ \w+=\S+ \w+=/m.test(prefix);
+  return sniffFormat(prefix) !== 'log' || isLog(prefix) || JSON_OBJECT.test(prefix) || hasPairs;
+}
+
 /** Detects the format of a file, also considering its extension. */
 export function detectFileFormat(path: string, prefix: string, map: ColumnMap | undefined): Format {
   return /\.[ct]sv(\.gz)?$/.test(path) ? 'csv' : detectFormat(prefix, map);

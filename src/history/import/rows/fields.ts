@@ -49,11 +49,11 @@ const FALLBACK_NAMES: Readonly<Partial<Record<Field, RegExp>>> = {
   process:
     /^(?:process|client|thread|worker|session)(?:id|name|no|number)$|^(?:conn|connection|tid|pid|user|owner|holder|actor|goroutine)(?:id)?$/,
   outcome:
-    /^(?:ok|succeeded|successful|acked|acknowledged|applied|swapped|acquired|granted|(?:http|status|response|httpstatus|grpc|result)?code)$/,
+    /^(?:ok|succeeded|successful|acked|acknowledged|applied|swapped|acquired|granted|committed|(?:http|status|response|httpstatus|grpc|result)?code)$/,
   f: /^(?:op|operation|command|method|function)(?:type|name)$/,
   key: OBJECT_KIND,
   value:
-    /^(?:body|payload|data|args|arguments|update|updated|desired|delta|amount|element|item|member)$/,
+    /^(?:body|payload|data|args|arguments|update|updated|desired|delta|amount|elem|element|item|member)$/,
   result: /^(?:reply|answer|retval|returnvalue|got)$/,
   time: /^(?:nanotime|datetime|date)$/,
   date: /^(?:date|day)$/,
@@ -123,13 +123,14 @@ export function parseColumnMap(text: string): ColumnMap {
   for (const part of text.split(',')) {
     const [, name = '', word = ''] = /^\s*(\w+(?::[^=]+?)?)\s*=\s*(.+?)\s*$/.exec(part) ?? [];
     const field = parseValueName(name)?.field ?? name;
-    if (!Object.hasOwn(FIELD_COLUMN_NAMES, field) && name !== 'ignore')
+    if (!Object.hasOwn(FIELD_COLUMN_NAMES, field) && name !== 'ignore' && name !== 'events')
       throw new UserError(
         `--map ${part}: ${field === '' ? 'expected FIELD=COLUMN' : `unknown field "${field}"`}.`,
-        `The fields are ${FIELD_NAMES.join(', ')}. A column is given by name or by number, starting at 1. Values can be mapped too, as in read=0, ok=resp or value:nil=-, and ignore=COLUMN disregards a column.`,
+        `The fields are ${FIELD_NAMES.join(', ')}. A column is given by name or by number, starting at 1. Values can be mapped too, as in read=0, ok=resp or value:nil=-, ignore=COLUMN disregards a column, and events=PATH selects a list in a document.`,
       );
     // A field has one column, whereas a value may have several words.
-    const isRepeated = Object.hasOwn(map, name) && !Object.hasOwn(FIELD_COLUMN_NAMES, name);
+    const isRepeated =
+      Object.hasOwn(map, name) && !Object.hasOwn(FIELD_COLUMN_NAMES, name) && name !== 'events';
     map[name] = isRepeated ? `${map[name]},${word}` : word;
   }
   return map;
@@ -142,6 +143,8 @@ export function parseColumnMap(text: string): ColumnMap {
 interface ColumnHints {
   readonly values?: readonly unknown[];
   readonly mayOmitOperation?: boolean;
+  /** A transaction needs no field other than its micro-operations. */
+  readonly isTransaction?: boolean;
 }
 
 /**
@@ -150,7 +153,7 @@ interface ColumnHints {
 export function resolveColumns(
   names: readonly string[],
   map: ColumnMap,
-  { values, mayOmitOperation = false }: ColumnHints = {},
+  { values, mayOmitOperation = false, isTransaction = false }: ColumnHints = {},
 ): FieldColumns | string {
   const columns: Partial<Record<Field, number>> = {};
   const uncertain = new Set<Field>();
@@ -204,9 +207,10 @@ export function resolveColumns(
   const hasEventsOfOneClient =
     [columns.type, columns.f, columns.time].every((at) => at !== undefined) &&
     names.every((name, at) => name === '' || (used.has(at) && at !== columns.node));
-  const missing = hasEventsOfOneClient
-    ? undefined
-    : findMissingField(columns, names, mayOmitOperation || ('value' in map && 'result' in map));
+  const missing =
+    hasEventsOfOneClient || isTransaction
+      ? undefined
+      : findMissingField(columns, names, mayOmitOperation || ('value' in map && 'result' in map));
   return missing ?? { ...columns, uncertain, hasJepsenNames: isJepsen };
 }
 
@@ -272,6 +276,13 @@ export function countKnownFields(names: readonly string[]): number {
   return Object.keys(guessFields(names)).length;
 }
 
+const fieldsByName = new Map<string, Field | undefined>();
+
+/** Returns the event field that a name identifies on its own. */
+export function fieldNamed(name: string): Field | undefined {
+  return fieldsByName.getOrInsertComputed(name, () => Object.keys(guessFields([name]))[0] as Field);
+}
+
 /** Formats the column assignments in `--map` syntax. */
 export function formatColumnMap(
   { uncertain: _, hasJepsenNames: __, ...columns }: FieldColumns,
@@ -315,6 +326,10 @@ function guessFields(
     );
     if (at !== -1) columnsByField[field] ??= [at];
   }
+  // Beside the expected value of a cas, `to` is the new one, whichever column the other updates use.
+  const to = normalizedNames.indexOf('to');
+  if (to !== -1 && columnsByField.old !== undefined)
+    columnsByField[columnsByField.value === undefined ? 'value' : 'new'] = [to];
   // A date column serves as the timestamp if the table has no separate time column.
   if (columnsByField.date?.[0] === columnsByField.time?.[0])
     delete columnsByField[

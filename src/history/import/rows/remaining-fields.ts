@@ -19,6 +19,7 @@ const ROLE_NAMES: Readonly<Partial<Record<Field | 'rest', string>>> = {
   ifversion: 'input.version',
   unknown: 'output.unknown',
   old: 'expected',
+  new: 'new',
   found: 'found',
   error: 'error',
   type: 'status',
@@ -79,7 +80,8 @@ function findCandidates({ columns, cells, names }: ParsedRow, map: ColumnMap): C
         : !(field in ROLE_NAMES) && !(field === 'index' && role === 'version');
     if (isPlain || ignored.includes(at)) return [];
     const isRenamed =
-      field !== undefined && (field.endsWith('version') || (role ?? 'metadata') === 'metadata');
+      field !== undefined &&
+      (field.endsWith('version') || (field !== 'new' && (role ?? 'metadata') === 'metadata'));
     const name = isRenamed ? (ROLE_NAMES[field] as string) : own;
     return [
       {
@@ -113,6 +115,7 @@ function isInterpreted(field: Field, row: ParsedRow, { f, type }: Json): boolean
     case 'found':
       return isRead(f) && (isAbsent || cell === 'true');
     case 'old':
+    case 'new':
       return /^(?:cas|compare)/.test(String(f));
     default:
       return false;

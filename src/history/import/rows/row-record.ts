@@ -99,7 +99,8 @@ export function rowArgument({ cellOf, columns }: ParsedRow): unknown {
   const value = cellOf('value');
   if (!/^(cas|compare)/i.test(String(cellOf('f')))) return value;
   // Without a column of its own, the expected value is in the one that the new value leaves unused.
-  if (columns.new !== undefined) return [columns.old === undefined ? value : old, cellOf('new')];
+  if (columns.new !== undefined && !(cellOf('new') === null && Array.isArray(value)))
+    return [columns.old === undefined ? value : old, cellOf('new')];
   const hasExpected = old !== null || (columns.old !== undefined && value !== null);
   return hasExpected && !Array.isArray(value) ? [old, value] : value;
 }

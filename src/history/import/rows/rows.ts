@@ -34,6 +34,7 @@ import { RowOrder } from './row-order.ts';
 import { RowRuns } from './row-runs.ts';
 import { type ValueMap, createValueMap, translateRow } from './value-map.ts';
 import { RowTimes, type LocatedRow } from './row-times.ts';
+import { UnknownTypes } from './unknown-types.ts';
 import { parseCall, withCall } from './call-syntax.ts';
 import { isRead, normalizeOperationName, parseOutcome } from '../../conventions/vocabulary.ts';
 
@@ -82,6 +83,7 @@ export class Rows {
   /** The note for the user that shows how the first operation in call syntax, such as `get(x)`, was parsed. */
   #callNote: string | undefined;
   readonly #conventions = new RowConventions();
+  readonly #unknownTypes = new UnknownTypes();
   readonly runs = new RowRuns();
 
   constructor(sink: RecordSink, map: ColumnMap = {}) {
@@ -184,6 +186,7 @@ export class Rows {
     const { runColumn } = this.runs;
     return (
       this.#hasStatements ||
+      this.#unknownTypes.first !== undefined ||
       this.#conventions.needsAllRows ||
       this.#times.mayWrapAround ||
       runColumn !== undefined
@@ -201,6 +204,12 @@ export class Rows {
   }
 
   finish(): void {
+    const { first } = this.#unknownTypes;
+    if (first !== undefined)
+      this.#reject(
+        first,
+        `the type is ${quoteCell(first.cell)}; expected invoke, ok, fail or info. ${this.#unknownTypes.advise()}`,
+      );
     for (const note of this.#conventions.resolve()) this.#sink.note(note);
     if (this.readsHaveResults) this.#sink.markReadsHaveResults();
     const { valuelessWrite } = this.#conventions;
@@ -251,25 +260,16 @@ export class Rows {
 
   #parseStatus(row: SourceRow, field: Field): string | undefined {
     const cell = row.cellOf(field);
-    if (cell === null) return undefined;
-    return (
-      parseOutcome(cell, this.#hasSuccessColumn) ??
-      // The check interprets other outcomes, but an event's type must be known.
-      (row.columns.uncertain?.has(field) === true ||
-      field === 'outcome' ||
-      row.columns.start !== undefined
-        ? undefined
-        : this.#reject(
-            row,
-            `the type is ${quoteCell(cell)}; expected invoke, ok, fail or info. Specify what it means, as in --map ok=${cellText(cell)}.`,
-          ))
-    );
+    return cell === null ? undefined : parseOutcome(cell, this.#hasSuccessColumn);
   }
 
   #event(row: SourceRow): void {
     const { cellOf, text, line } = row;
     const hasTypeColumn = row.columns.type !== undefined;
     const reportedType = hasTypeColumn ? this.#type(row) : 'ok';
+    // The check interprets other outcomes, but an event's type must be known.
+    if (cellOf('type') !== null && row.columns.uncertain?.has('type') !== true)
+      this.#unknownTypes.observe(row, row.isAbsent ? 'ok' : this.#parseStatus(row, 'type'));
     const isExplicitOutcome =
       reportedType !== 'ok' || SUCCESS_STATUS.test(cellText(cellOf('outcome') ?? cellOf('type')));
     const type = isExplicitOutcome || row.isAbsent || !hasError(row) ? reportedType : 'info';

@@ -66,6 +66,8 @@ function toCompactForm(event: unknown): readonly unknown[] {
   const { Read: read, Write: write } = isObject(event) ? event : {};
   const fields = read ?? write;
   if (!isObject(fields) || (read !== undefined && write !== undefined)) return [];
+  // A further field may hold the version, which would otherwise count as the initial one.
+  if (!('version' in fields) && Object.keys(fields).length > 1) return [];
   return [read === undefined ? 'w' : 'r', fields['variable'], fields['version']];
 }
 

@@ -1,0 +1,194 @@
+/**
+ * Accounts for the fields outside the operations. One that states the initial value is used. Any other that may be an
+ * initial or a final value is a question for the reading, so it matters only if it changes the verdict.
+ */
+import type { Value } from '../../../base/operation.ts';
+import { shellQuote } from '../../../base/shell-quote.ts';
+import { isEmpty } from '../../../history/conventions/field-roles.ts';
+import { type OuterField, outerRoleOf } from '../../../history/conventions/outer-fields.ts';
+import { canonicalName } from '../../../history/conventions/vocabulary.ts';
+import type { History, HistoryEvent } from '../../../history/event.ts';
+import { cellText } from '../../../history/import/rows/row-record.ts';
+import { type Initials, keysOf } from '../../../history/initial-writes.ts';
+import { surveyEvents } from '../../../history/survey.ts';
+import { itemsOf } from '../../../history/written.ts';
+import type { CheckJob } from '../check-types.ts';
+import type { Reading } from '../reading.ts';
+import { isPath } from '../user-modules.ts';
+
+interface Candidate {
+  readonly name: string;
+  readonly role: ReturnType<typeof outerRoleOf>;
+  readonly value: Value;
+  /** The values of the history's keys, if the field is a map of them. */
+  readonly byKey?: Initials;
+}
+
+/** Returns the job with the initial values of this reading, and the history with the reads of its final values. */
+export function accountForOuterFields(
+  fields: readonly OuterField[],
+  recorded: History,
+  original: CheckJob,
+  reading: Reading,
+): { job: CheckJob; history: History; notes: string[] } {
+  let job = original;
+  let history = recorded;
+  if (fields.length === 0) return { job, history, notes: [] };
+  const data = surveyData(history);
+  const ignored = job.map?.['ignore']?.split(',') ?? [];
+  const candidates = fields
+    .flatMap((field) => listCandidates(field, data))
+    .filter(({ name }) => !ignored.includes(name));
+  const isStated = candidates.filter(({ role }) => role === 'initial').length === 1;
+  const notes: string[] = [];
+  const unused = new Set<string>();
+  for (const candidate of candidates.toSorted((a, b) => rank(a) - rank(b))) {
+    const { name, role, value, byKey } = candidate;
+    const hasInitial = job.initials !== undefined || job.request.initial !== undefined;
+    const values = byKey === undefined ? [value] : Object.values(byKey);
+    const fits = values.every((x) => x === null || data.types.has(typeOf(x)));
+    let answers = ['ignore'];
+    if (!data.isRegister || isPath(job.model ?? ''))
+      reportInapplicable(candidate, history, data, reading);
+    else if (role === 'final') answers = fits ? ['ignore', 'final'] : answers;
+    else if (role === 'initial' && !hasInitial)
+      answers = isStated && fits ? ['initial'] : ['ignore', 'initial'];
+    else if (fits && !hasInitial && value !== null) answers = ['ignore', 'initial'];
+    const answer = reading.choose({ id: name, answers, allowed: ['ignore', 'initial', 'final'] });
+    if (answer === 'final') history = withFinalReads(history, candidate, data);
+    else if (answer === 'initial') {
+      job = byKey
+        ? { ...job, initials: byKey }
+        : { ...job, request: { ...job.request, initial: value } };
+      notes.push(
+        `initial value: ${abbreviate(byKey ?? value)} (from the field ${name}; override with --init)`,
+      );
+    } else if (value !== null) unused.add(name);
+  }
+  if (unused.size > 0)
+    notes.push(`not interpreted outside the operations: ${[...unused].slice(0, 10).join(', ')}`);
+  return { job, history, notes };
+}
+
+function rank({ role }: Candidate): number {
+  return role === 'initial' ? 0 : 1;
+}
+
+function abbreviate(x: unknown): string {
+  return JSON.stringify(x).slice(0, 60);
+}
+
+interface Data {
+  readonly keys: ReadonlyMap<string, number | string>;
+  /** The types and the texts of the values that the operations write or return. */
+  readonly types: ReadonlySet<string>;
+  readonly texts: ReadonlySet<string>;
+  readonly names: ReadonlySet<string>;
+  /** Whether the objects are registers or counters, whose models are the only ones that take an initial value. */
+  readonly isRegister: boolean;
+}
+
+function surveyData(history: History): Data {
+  const names = new Set([...surveyEvents(history.events).names].map(canonicalName));
+  const values = history.events.flatMap(({ f, value, result = null }) => {
+    if (f === 'txn') return itemsOf(value).map((micro) => itemsOf(micro)[2] ?? null);
+    return canonicalName(f) === 'cas' ? itemsOf(value) : [value, result];
+  });
+  const types = new Set(values.filter((x) => x !== null).map(typeOf));
+  if (names.has('add')) types.add('number');
+  const isCollection = (names.has('add') || names.has('append')) && types.has('object');
+  const isRegister =
+    !isCollection &&
+    [...names].every((f) => /^(?:read|write|cas\w*|getset|add|delete|txn|(?:get)?append)$/.test(f));
+  const texts = new Set(values.flatMap((x) => [x, ...itemsOf(x)]).map(cellText));
+  return { keys: keysOf(history), types, texts, names, isRegister };
+}
+
+function typeOf(value: Value): string {
+  return typeof value === 'string' && /^-?[\d.]+$/.test(value) ? 'number' : typeof value;
+}
+
+/** Descends into a map unless it has the history's keys. Metadata may still contain an initial value. */
+function listCandidates([name, value]: OuterField, data: Data): Candidate[] {
+  const role = outerRoleOf(name);
+  const entries = itemsOf(value).map((item) => asEntry(itemsOf(item)));
+  if (entries.length === 0 || !entries.every((entry) => entry !== undefined))
+    return role === 'metadata' ? [] : [{ name, role, value: withoutPlaceholder(value, data) }];
+  const known = entries.filter(([key]) => data.keys.has(key));
+  if (known.length > 0 && role !== 'metadata') {
+    const byKey = known.map(([key, x]) => [key, withoutPlaceholder(x, data)] as const);
+    return [{ name, role, value, byKey: Object.fromEntries(byKey.filter(([, x]) => x !== null)) }];
+  }
+  if (role !== 'metadata' && data.types.has('object') && !data.names.has('txn'))
+    return [{ name, role, value }];
+  return entries
+    .flatMap(([inner, x]) => listCandidates([`${name}.${inner}`, x], data))
+    .filter((inner) => role !== 'metadata' || inner.role === 'initial');
+}
+
+/** Converts `["x", 1]` or `{"key": "x", "value": 1}` to an entry of a map. */
+function asEntry([first = null, second, ...rest]: readonly Value[]): [string, Value] | undefined {
+  if (second === undefined || rest.length > 0) return undefined;
+  if (!Array.isArray(first)) return [cellText(first), second];
+  return /^k(?:ey)?$/.test(cellText(first[0]))
+    ? [cellText(first[1]), itemsOf(second)[1] ?? null]
+    : undefined;
+}
+
+/** A word such as `none`, or an empty list, stands for an absent value unless the operations have it too. */
+function withoutPlaceholder(value: Value, { texts }: Data): Value {
+  const isAbsent = isEmpty(value) || /^(?:empty|absent|unset|unlocked|free)$/.test(cellText(value));
+  return typeof value !== 'number' && isAbsent && !texts.has(cellText(value)) ? null : value;
+}
+
+/** Sets, queues, locks and custom models have a fixed initial state, so no reading can try another one. */
+function reportInapplicable(
+  { name, role, value, byKey }: Candidate,
+  history: History,
+  data: Data,
+  reading: Reading,
+): void {
+  const isBank = data.names.has('transfer');
+  if (isBank && hasTotal(history, value)) return;
+  const values = byKey === undefined ? [value] : Object.values(byKey);
+  const isStated = role === 'initial' && !values.every(isEmpty);
+  const isObserved = values.flatMap(itemsOf).some((x) => data.texts.has(cellText(x)));
+  if (!isStated && (role !== undefined || !isObserved)) return;
+  if (reading.assumed(name, ['ignore']) !== undefined) return;
+  const why = `the field ${name} may be the initial state, which hermes cannot apply to these operations. Record it as operations, or use --assume ${shellQuote(`${name}=ignore`)}.`;
+  if (isStated) reading.gaps.push(why);
+  // The total of a bank is constant whatever its initial balances are.
+  if (!isBank) reading.doubts.push(why);
+}
+
+/** Returns whether a bank's first read has the total that the balances, a balance per account or a total imply. */
+function hasTotal({ events }: History, initial: Value): boolean {
+  const sum = (balances: Value | undefined): number =>
+    itemsOf(balances).reduce<number>((total, x) => total + Number(itemsOf(x)[1] ?? x), 0);
+  const read = events.find(({ type, f }) => type === 'ok' && f !== 'transfer')?.value;
+  return [sum(initial), initial, Number(initial) * itemsOf(read).length].includes(sum(read));
+}
+
+function withFinalReads(history: History, { value, byKey }: Candidate, data: Data): History {
+  const events = [...history.events];
+  const keys = data.keys.size === 0 ? [undefined] : [...data.keys.values()];
+  const f = data.names.has('txn')
+    ? 'txn'
+    : (events.find((e) => canonicalName(e.f) === 'read')?.f ?? 'read');
+  for (const key of keys) {
+    const final = byKey === undefined ? value : byKey[String(key)];
+    if (final === undefined) continue;
+    for (const [type, result] of [
+      ['invoke', null],
+      ['ok', final],
+    ] as const) {
+      const { index, time } = events.at(-1) as HistoryEvent;
+      const read =
+        f === 'txn'
+          ? { value: [['r', key ?? 0, result]] }
+          : { ...(key !== undefined && { key }), value: result };
+      events.push({ index: index + 1, time, process: 'final value', type, f, ...read });
+    }
+  }
+  return { ...history, events };
+}
