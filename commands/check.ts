@@ -118,7 +118,7 @@ export default class CheckCommand extends HermesCommand {
       multiple: true,
       multipleNonGreedy: true,
       description:
-        'CSV columns by name or number, as in process=client,f=op (default: from the header row); also translates values, as in read=0, ok=resp or value:nil=-, and disregards fields, as in ignore=Term',
+        'CSV columns by name or number, as in process=client,f=op (default: from the header row); also translates values, as in read=0, ok=resp or value:nil=-, disregards fields, as in ignore=Term, and selects a list in a document, as in events=runs.0.ops',
     }),
     assume: Flags.string({
       multiple: true,

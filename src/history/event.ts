@@ -30,8 +30,6 @@ export interface HistoryEvent<V = Value> {
   readonly observed?: V;
   /** Marks a failed conditional update whose condition did not hold, as opposed to one that failed for any reason. */
   readonly mismatch?: true;
-  /** Set if the operation succeeded, but counts as indeterminate because one of its fields was not interpreted. */
-  readonly disregarded?: true;
   /** In a history from another tool, the fields that are neither standard nor metadata, by their names in the file. */
   readonly fields?: Readonly<Record<string, unknown>>;
   readonly error?: string;

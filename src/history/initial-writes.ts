@@ -24,6 +24,8 @@ export function withInitialWrites(
 ): History {
   const { events } = history;
   const isTransactional = events.some(({ f }) => f === 'txn');
+  // The model of appended strings has no operation named `write`.
+  const appendsText = events.some(({ f }) => f === 'append');
   const keysByName = keysOf(history);
   const writes = Object.entries(initialValues).map(([name, value]): Partial<HistoryEvent>[] => {
     const key = keysByName.get(name);
@@ -34,7 +36,7 @@ export function withInitialWrites(
       );
     const op = isTransactional
       ? { f: 'txn', value: microsOf(key, value) }
-      : { f: 'write', key, value };
+      : { f: appendsText && typeof value === 'string' ? 'append' : 'write', key, value };
     return [
       { ...op, type: 'invoke' },
       { ...op, type: 'ok' },

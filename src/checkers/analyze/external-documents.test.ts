@@ -61,12 +61,18 @@ describe('an initial value', () => {
     expect(await checkText(counter(1), { request })).toMatch(/^false/);
   });
 
-  test('of a queue decides no verdict unless it is empty', async () => {
-    const queue = (initial: number[], value: number): string =>
-      json({ initial, ops: sequence({ op: 'enqueue', value: 2 }, { op: 'dequeue', value }) });
-    expect(await checkText(queue([], 2))).toMatch(/^true/);
-    for (const value of [1, 2])
-      expect(await checkText(queue([1], value))).toMatch(/^unknown\n.*--assume initial=ignore/);
+  test('of a queue is its first elements', async () => {
+    const queue = (value: number): string =>
+      json({ initial: [1], ops: sequence({ op: 'enqueue', value: 2 }, { op: 'dequeue', value }) });
+    expect(await checkText(queue(1))).toMatch(/^true/);
+    expect(await checkText(queue(2), { model: 'queue' })).toMatch(/^false/);
+  });
+
+  test('of a lock decides no verdict unless it is free', async () => {
+    const lock = (initial: string): string =>
+      json({ initial, ops: sequence({ op: 'acquire', value: null }) });
+    expect(await checkText(lock('free'))).not.toContain('initial');
+    expect(await checkText(lock('held'))).toMatch(/^unknown\n.*--assume initial=ignore/);
   });
 
   test('of a bank must have the total of its reads', async () => {
@@ -77,6 +83,11 @@ describe('an initial value', () => {
       expect(await checkText(bank(initial))).toMatch(/^true/);
     expect(await checkText(bank({ a: 6, b: 5 }))).toMatch(/^unknown/);
   });
+});
+
+test("a list or a map beside Jepsen's fields may be the missing value", async () => {
+  const text = edn('0 write nil :in {:v 1}', '1 read nil -> 1');
+  expect(await checkText(text)).toMatch(/^unknown\n.*the field in of write/);
 });
 
 test('a final value matters only if it changes the verdict', async () => {

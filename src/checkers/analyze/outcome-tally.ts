@@ -27,6 +27,7 @@ export class OutcomeTally {
   #keys = 0;
   #silentKeys = 0;
 
+  /** The importer marks an operation as `disregarded` if it succeeded, but has a field that was not interpreted. */
   addEvents(events: readonly HistoryEvent[]): this {
     const byKey = new Map<HistoryEvent['key'], number>();
     const open = new Map<HistoryEvent['process'], OutcomeCounts>();
@@ -37,7 +38,7 @@ export class OutcomeTally {
         this.#hasTransactions ||= f === 'txn';
         counts.invoked++;
         open.set(process, counts);
-      } else if (type === 'ok' || event.disregarded === true)
+      } else if (type === 'ok' || 'disregarded' in event)
         (open.get(process) ?? this.#counts(f)).succeeded++;
       byKey.set(key, (byKey.get(key) ?? 0) | classifyOutcome(event));
     }

@@ -7,7 +7,7 @@
 import type { FinalSample, HistoryHeader } from '../event.ts';
 import { clampedTimesNote } from '../event-clock.ts';
 import { isValue } from '../event-values.ts';
-import { significantFields } from '../conventions/field-roles.ts';
+import { mayHoldValue, significantFields } from '../conventions/field-roles.ts';
 import { isMicros } from '../conventions/value-forms.ts';
 import { isSample, nemesisEvent } from '../nemesis-records.ts';
 import { timedOutNote } from '../timed-out.ts';
@@ -157,6 +157,7 @@ export abstract class EventReader {
     if (this.builder.header === undefined) {
       if (significantFields(record) !== undefined || !this.#sample.add(record)) return false;
       if (!('value' in record) && Object.values(record).some(isMicros)) return false;
+      if (Object.keys(record).some((name) => mayHoldValue(record, name))) return false;
       this.builder.mayBeMisread ||= this.#sample.formsGroups;
     }
     // The value is omitted here if it is a transaction, which is read directly from the bytes, or if the reader is only

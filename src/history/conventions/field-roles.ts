@@ -109,6 +109,13 @@ export function isAnnotation(name: string, value: unknown, f: unknown): boolean 
   );
 }
 
+/** Returns whether an unknown list or map stands beside an operation that succeeded without a value, and so may be it. */
+export function mayHoldValue(record: Fields, name: string): boolean {
+  const { type, value = null, [name]: cell = null } = record;
+  if (type !== 'ok' || value !== null || typeof cell !== 'object' || cell === null) return false;
+  return !EVENT_FIELD.test(name) && roleOf(name) === undefined;
+}
+
 /** Returns the fields that state a condition or an outcome in an event with Jepsen's field names, if it has any. */
 export function significantFields(record: Fields): Fields | undefined {
   const version = splitVersion(record['value'])?.version;

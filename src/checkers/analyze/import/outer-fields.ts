@@ -36,6 +36,8 @@ export function accountForOuterFields(
   if (fields.length === 0) return { job, history, notes: [] };
   const data = surveyData(history);
   const ignored = job.map?.['ignore']?.split(',') ?? [];
+  // Beside an end, a start is a time.
+  if (fields.some(([name]) => /^(?:end|finish|duration)/i.test(name))) ignored.push('start');
   const candidates = fields
     .flatMap((field) => listCandidates(field, data))
     .filter(({ name }) => !ignored.includes(name));
@@ -45,14 +47,15 @@ export function accountForOuterFields(
   for (const candidate of candidates.toSorted((a, b) => rank(a) - rank(b))) {
     const { name, role, value, byKey } = candidate;
     const hasInitial = job.initials !== undefined || job.request.initial !== undefined;
-    const values = byKey === undefined ? [value] : Object.values(byKey);
-    const fits = values.every((x) => x === null || data.types.has(typeOf(x)));
+    const fits = fitsData(candidate, data);
+    const isElements = role === 'initial' && data.takesElements && !byKey && Array.isArray(value);
+    const isApplicable = data.isRegister || (isElements && job.request.checkers === undefined);
     let answers = ['ignore'];
-    if (!data.isRegister || isPath(job.model ?? ''))
+    if (!isApplicable || isPath(job.model ?? ''))
       reportInapplicable(candidate, history, data, reading);
     else if (role === 'final') answers = fits ? ['ignore', 'final'] : answers;
     else if (role === 'initial' && !hasInitial)
-      answers = isStated && fits ? ['initial'] : ['ignore', 'initial'];
+      answers = isStated && (fits || isElements) ? ['initial'] : ['ignore', 'initial'];
     else if (fits && !hasInitial && value !== null) answers = ['ignore', 'initial'];
     const answer = reading.choose({ id: name, answers, allowed: ['ignore', 'initial', 'final'] });
     if (answer === 'final') history = withFinalReads(history, candidate, data);
@@ -70,6 +73,16 @@ export function accountForOuterFields(
   return { job, history, notes };
 }
 
+function fitsData({ role, value, byKey }: Candidate, data: Data): boolean {
+  const values = byKey === undefined ? [value] : Object.values(byKey);
+  // The checker of transactions can start lists only per key, and cannot take a value that is also written.
+  if (data.names.has('txn') && role === undefined) {
+    if (data.types.has('object')) return byKey !== undefined && values.every(Array.isArray);
+    if (values.some((x) => data.writtenByTxns.has(x))) return false;
+  }
+  return values.every((x) => x === null || data.types.has(typeOf(x)));
+}
+
 function rank({ role }: Candidate): number {
   return role === 'initial' ? 0 : 1;
 }
@@ -84,12 +97,16 @@ interface Data {
   readonly types: ReadonlySet<string>;
   readonly texts: ReadonlySet<string>;
   readonly names: ReadonlySet<string>;
-  /** Whether the objects are registers or counters, whose models are the only ones that take an initial value. */
+  readonly writtenByTxns: ReadonlySet<Value | undefined>;
+  /** Whether the objects are registers or counters. */
   readonly isRegister: boolean;
+  /** Whether they are collections with a model. The checkers for final reads and brokers take no initial elements. */
+  readonly takesElements: boolean;
 }
 
 function surveyData(history: History): Data {
-  const names = new Set([...surveyEvents(history.events).names].map(canonicalName));
+  const survey = surveyEvents(history.events);
+  const names = new Set([...survey.names].map(canonicalName));
   const values = history.events.flatMap(({ f, value, result = null }) => {
     if (f === 'txn') return itemsOf(value).map((micro) => itemsOf(micro)[2] ?? null);
     return canonicalName(f) === 'cas' ? itemsOf(value) : [value, result];
@@ -101,7 +118,15 @@ function surveyData(history: History): Data {
     !isCollection &&
     [...names].every((f) => /^(?:read|write|cas\w*|getset|add|delete|txn|(?:get)?append)$/.test(f));
   const texts = new Set(values.flatMap((x) => [x, ...itemsOf(x)]).map(cellText));
-  return { keys: keysOf(history), types, texts, names, isRegister };
+  const micros = history.events.flatMap(({ f, value }) =>
+    f === 'txn' ? itemsOf(value).map(itemsOf) : [],
+  );
+  const writtenByTxns = new Set(micros.filter(([f]) => f === 'w').map((micro) => micro[2]));
+  const isModeled = [...names].every((f) =>
+    /^(?:read|add|remove|contains|append|(?:en|de)queue|push|pop)$/.test(f),
+  );
+  const takesElements = isModeled && !survey.hasRareField && survey.hasOnlySuccesses;
+  return { keys: keysOf(history), types, texts, names, writtenByTxns, isRegister, takesElements };
 }
 
 function typeOf(value: Value): string {
@@ -141,7 +166,7 @@ function withoutPlaceholder(value: Value, { texts }: Data): Value {
   return typeof value !== 'number' && isAbsent && !texts.has(cellText(value)) ? null : value;
 }
 
-/** Sets, queues, locks and custom models have a fixed initial state, so no reading can try another one. */
+/** Locks, custom models and most property checkers have a fixed initial state, so no reading can try another one. */
 function reportInapplicable(
   { name, role, value, byKey }: Candidate,
   history: History,

@@ -81,9 +81,9 @@ export function disregard(operations: Operations, all: Operations): void {
     if (end.type === 'ok' || end.mismatch === true) makeIndeterminate(end);
 }
 
-/** The mark keeps the operation in the count of those that succeeded. */
+/** The mark keeps the operation in `OutcomeTally`'s count of those that succeeded. */
 export function makeIndeterminate(end: Operation['end']): void {
-  if (end.type === 'ok') end.disregarded = true;
+  if (end.type === 'ok') Object.assign(end, { disregarded: true });
   end.type = 'info';
 }
 

@@ -4,7 +4,12 @@
  */
 import { plural } from '../../../base/format.ts';
 import type { Value } from '../../../base/operation.ts';
-import { isAnnotation, significantFields, splitVersion } from '../../conventions/field-roles.ts';
+import {
+  isAnnotation,
+  mayHoldValue,
+  significantFields,
+  splitVersion,
+} from '../../conventions/field-roles.ts';
 import { normalizeOperationName, parseEventType } from '../../conventions/vocabulary.ts';
 import { NameSet } from '../../name-set.ts';
 import { numberIn } from '../../conventions/canonical-text.ts';
@@ -58,7 +63,11 @@ export class EventNormalizer {
     // Micro-operations are recognized by their form, whatever the name of their field.
     if (json['value'] === undefined) json['value'] = Object.values(json).find(isMicros);
     for (const name in json)
-      if (!EVENT_FIELDS.has(name) && isAnnotation(name, json[name], f)) this.annotations.add(name);
+      if (
+        !EVENT_FIELDS.has(name) &&
+        (isAnnotation(name, json[name], f) || mayHoldValue(json, name))
+      )
+        this.annotations.add(name);
     const fields = significantFields(json);
     if (fields !== undefined)
       Object.assign(json, {

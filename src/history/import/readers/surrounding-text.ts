@@ -9,7 +9,7 @@ import { mayHoldEvents } from './sniff.ts';
 const FENCE = /^[ \t]*(?:```+[^`\n]*|~~~+[ \w]*\r?)$/m;
 
 export function hasFence(prefix: string): boolean {
-  return FENCE.test(prefix);
+  return prefix.includes('\n') && FENCE.test(prefix);
 }
 
 /**

@@ -368,8 +368,8 @@ function guessFields(
     );
     if (at !== -1 && !(field === 'type' && isWholeOperation)) columnsByField[field] ??= [at];
   }
-  if (values[normalizedNames.indexOf('kind')] !== undefined)
-    columnsByField.f ??= [normalizedNames.indexOf('kind')];
+  const kind = normalizedNames.indexOf('kind');
+  if (values[kind] !== undefined || (kind !== -1 && isWholeOperation)) columnsByField.f ??= [kind];
   const operationIdColumn = normalizedNames.findIndex((name) => OPERATION_ID.test(name));
   if (operationIdColumn !== -1) columnsByField.process ??= [operationIdColumn];
   return columnsByField;
