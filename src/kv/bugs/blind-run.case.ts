@@ -40,6 +40,9 @@ export interface BlindRun {
 const COMMAND = fileURLToPath(new URL('../../../bin/run.js', import.meta.url));
 const LOCAL_LINK = { us: [100, 400], slow: [1, 100], slowFactor: 10 } as const;
 
+/** The bugs of these protocols need changes of leader, so their detection depends most on the schedule. */
+export const LOG_BASED: ReadonlySet<string> = new Set(['raft', 'paxos', 'zab']);
+
 /** Raft's bugs in membership changes and snapshots, which are measured apart from the others. */
 const SEPARATE_BUGS = new Set(['R12', 'R13', 'R14', 'R15']);
 

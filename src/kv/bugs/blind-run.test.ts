@@ -1,10 +1,12 @@
+import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { cases, selectVariants } from '../../base/cases.case.ts';
+import { migratePlan } from '../../runner/run/results/migrate.ts';
 import { PROTOCOL_NAMES } from '../protocols/protocols.ts';
-import { type BlindBug, listBlindBugs, runBlind } from './blind-run.case.ts';
+import { simulatePlan } from '../simulate/simulate-plan.ts';
+import { type BlindBug, listBlindBugs, LOG_BASED, runBlind } from './blind-run.case.ts';
 
 const SIM = { runtime: 'sim' };
-const LOG_BASED = new Set(['raft', 'paxos', 'zab']);
 
 test('a plain run hands the majority over, and finds a node that acknowledges before its disk write', async () => {
   const correct = await runBlind({ protocol: 'raft' }, 1, SIM);
@@ -41,12 +43,22 @@ test.each(selectVariants(listBlindBugs().filter(({ group }) => group === 'member
   'a plain run finds $bug in enough of its seeds',
   { timeout: 300_000 },
   async (bug) => {
-    // Only about half of the seeds expose this bug, so its bound is below that by the noise of the sample.
-    const share = bug.bug === 'snapshot-omits-members' ? 1 / 4 : 1 / 2;
-    const wanted = cases(16 * share);
+    // Only about half of the seeds expose this bug, so it takes more of them to tell that rate from a halved one.
+    const [seeds, share] = bug.bug === 'snapshot-omits-members' ? [48, 3 / 8] : [16, 1 / 2];
+    const wanted = cases(seeds * share);
     let found = 0;
     for (let seed = 101; seed < 101 + wanted / share && found < wanted; seed++)
       if ((await runBlind(bug, seed, SIM)).valid === false) found++;
     expect(found).toBe(wanted);
   },
 );
+
+/** The plan is a part of a plain run. It is stored, so that the test does not depend on how schedules are drawn. */
+test('changes of membership and restarts expose snapshot-omits-members', async () => {
+  const text = readFileSync(new URL('snapshot-omits-members.plan.json', import.meta.url), 'utf8');
+  const plan = migratePlan(JSON.parse(text));
+  const check = async (bugs: readonly string[]) =>
+    (await simulatePlan({ ...plan, bugs }, { invariants: 0 })).verdict;
+  expect((await check(plan.bugs)).valid).toBe(false);
+  expect((await check([])).valid).toBe(true);
+});

@@ -60,9 +60,7 @@ export async function checkLiveness(
   const { data, rejoinsEmpty } = getFaultModel(protocol, options.options);
   const awaitsDisk = data === 'disk' && rejoinsEmpty && faults.some(isToleratedDisk);
   const share = trial.availability.measure(settledMs, endMs, flaps || awaitsDisk ? 1000 : 100);
-  // The RMWs of a key take turns, so behind a slow member, many in a row miss their deadlines.
-  const awaitsLink = isAlone && rejoinsEmpty && faults.some((f) => isSlowLink(f, settledMs));
-  const maxOutageMs = (awaitsDisk || awaitsLink ? 2 : 1) * MAX_OUTAGE_MS;
+  const maxOutageMs = (awaitsDisk ? 2 : 1) * MAX_OUTAGE_MS;
   const outageMs = trial.measureOutageMs(settledMs, endMs);
   const bystander = [...trial.evicted].find((node) => isSimple && !faulty.includes(node));
   const violations = [
@@ -82,12 +80,6 @@ export async function checkLiveness(
 
 function isToleratedDisk({ kind, params }: TimedFault): boolean {
   return kind === 'disk' && 1000 * (params?.['delayMs'] ?? 0) < MEMBERSHIP_TIMING.leaseUs.us;
-}
-
-/** Reports whether one of the last faults makes a link almost slow enough for an eviction. */
-function isSlowLink({ shape, params, fromMs }: TimedFault, settledMs: number): boolean {
-  const leases = (2000 * (params?.['delayMs'] ?? 0)) / MEMBERSHIP_TIMING.leaseUs.us;
-  return shape === 'delay' && fromMs === settledMs && leases > 0.75 && leases < 1;
 }
 
 /** Draws a minority of the members, which often includes the leader or consists of initial nodes. */

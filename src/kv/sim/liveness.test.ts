@@ -58,6 +58,18 @@ test('hermes sweeps although a member has almost the longest round trip', async 
   expect(trial.log).not.toMatch(/purge of deleted keys failed|cannot be freed/);
 });
 
+/** The RMWs of a key take turns, and each turn takes a round trip to the slow member, so many in a row miss their deadlines. */
+test('a member with almost the longest round trip starves single nodes, but not the cluster', async () => {
+  for (let seed = 1; seed <= cases(4, 1); seed++) {
+    const trial = new FaultTrial({ protocol: load('hermes'), size: 3, seed });
+    const params = { delayMs: 180, jitterMs: 0 };
+    await trial.run([{ ...slow('n3', ['n1', 'n2'], random(1)), params, fromMs: 0 }], 30_000);
+    expect([...trial.evicted]).toEqual([]);
+    expect(trial.measureOutageMs(0, 30_000), `seed ${seed}`).toBeLessThan(8000);
+    expect(trial.measureStallMs(0, 30_000), `seed ${seed}`).toBeLessThan(3000);
+  }
+});
+
 describe.each(['hermes', 'craq'])('%s', (name) => {
   const protocol = load(name);
   const rng = random(1);
