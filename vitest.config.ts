@@ -3,6 +3,7 @@ import { relative } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import './bin/library/refuse-old-node.cjs';
+import { SAMPLED_SHARE, SAMPLED_TESTS, SLOW_TESTS } from './scripts/slow-tests.ts';
 import { divideFiles, readTimes, type TimedFile } from './scripts/test-times.ts';
 
 /**
@@ -87,11 +88,20 @@ function find(patterns: string | readonly string[], exclude: readonly string[] =
   return globSync(patterns, { cwd: import.meta.dirname, exclude: [...exclude, '**/node_modules'] });
 }
 
-/** `--mode quick` is `npm test`, and `--mode soak` runs only the searches that need luck. */
+const SLOW = new Set(find(SLOW_TESTS));
+const SAMPLED = new Set(find(SAMPLED_TESTS));
+
+/**
+ * `--mode quick` is `npm test`, and `--mode remaining` is what CI runs after it. `--mode unit` is `npm run check`, and
+ * `--mode soak` runs only the searches that need luck.
+ */
 function isSelected(file: string, mode: string): boolean {
-  if (mode === 'quick') return file === SMOKE || (!isCluster(file) && !TIMES[file]?.[0]);
-  // CI has already run the smoke test as a part of `npm test`.
-  if (mode === 'ci' && (file === SMOKE || file.endsWith('.nightly.test.ts'))) return false;
+  const isUnit = file === SMOKE || !isCluster(file);
+  const isQuick = isUnit && !SLOW.has(file);
+  if (mode === 'unit') return isUnit;
+  if (mode === 'quick') return isQuick;
+  if (mode === 'remaining') return isSelected(file, 'ci') && (!isQuick || SAMPLED.has(file));
+  if (mode === 'ci' && file.endsWith('.nightly.test.ts')) return false;
   return file.endsWith('.soak.test.ts') === (mode === 'soak');
 }
 
@@ -101,15 +111,18 @@ function isCluster(file: string): boolean {
 
 function selectTests(
   mode: string,
-): Record<'isolated' | 'transformed' | 'shared' | 'cluster' | 'exclusive', string[]> {
+): Record<'isolated' | 'transformed' | 'shared' | 'sampled' | 'cluster' | 'exclusive', string[]> {
   const files = find(TESTS).filter((file) => isSelected(file, mode));
   const isolated = new Set(find(NEEDS_ISOLATION));
   const exclusive = new Set(find(NEEDS_IDLE_MACHINE));
   const unit = files.filter((file) => !isCluster(file));
+  const isSampled = (file: string): boolean => mode === 'quick' && SAMPLED.has(file);
+  const shared = unit.filter((file) => !isolated.has(file) && !NEEDS_VITE.includes(file));
   return {
     isolated: unit.filter((file) => isolated.has(file)),
     transformed: unit.filter((file) => NEEDS_VITE.includes(file)),
-    shared: unit.filter((file) => !isolated.has(file) && !NEEDS_VITE.includes(file)),
+    shared: shared.filter((file) => !isSampled(file)),
+    sampled: shared.filter(isSampled),
     cluster: files.filter((file) => isCluster(file) && !exclusive.has(file)),
     exclusive: files.filter((file) => exclusive.has(file)),
   };
@@ -142,9 +155,10 @@ class ByRecordedTime extends BaseSequencer {
 }
 
 export default defineConfig(({ mode }) => {
-  const isThorough = mode !== 'quick' && mode !== 'ci';
+  const isThorough = !['quick', 'unit', 'remaining', 'ci'].includes(mode);
   process.env['HERMES_THOROUGH'] = isThorough ? '1' : '0';
-  const { isolated, transformed, shared, cluster, exclusive } = selectTests(mode);
+  const { isolated, transformed, shared, sampled, cluster, exclusive } = selectTests(mode);
+  const env = { HERMES_CASES: String(SAMPLED_SHARE * Number(process.env['HERMES_CASES'] ?? 1)) };
   return {
     test: {
       testNamePattern: isThorough ? '' : /^(?!.*\(nightly\))/s,
@@ -183,6 +197,9 @@ export default defineConfig(({ mode }) => {
         { test: { name: 'unit', include: isolated, ...UNIT, ...NATIVE } },
         { test: { name: 'unit-vite', include: transformed, ...UNIT } },
         { test: { name: 'unit-shared', include: shared, isolate: false, ...UNIT, ...NATIVE } },
+        {
+          test: { name: 'unit-sampled', include: sampled, isolate: false, env, ...UNIT, ...NATIVE },
+        },
         {
           test: {
             name: 'cluster',

@@ -1,10 +1,11 @@
 /** Checks the arrangement of the tests through the real configuration of vitest. */
 import { execFileSync } from 'node:child_process';
-import { globSync, readFileSync } from 'node:fs';
+import { existsSync, globSync, readFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { createVitest, type Vitest } from 'vitest/node';
 import { timeFile } from '../vitest.config.ts';
+import { SAMPLED_TESTS, SLOW_TESTS } from './slow-tests.ts';
 import { divideFiles, readTimes } from './test-times.ts';
 
 const ROOT = join(import.meta.dirname, '..');
@@ -57,12 +58,27 @@ test('by the recorded times, every file and every part fits its budget', async (
     expect(seconds, 'add a part to the workflow').toBeLessThan(PART_SECONDS);
 });
 
-test('npm test starts one real cluster, and tests Hermes and every checker', async () => {
+test('npm test starts one real cluster, and tests every protocol and every checker', async () => {
   const { paths } = await open('quick');
   expect(paths.filter((path) => /\.(cluster|nightly|soak)\./.test(path))).toEqual([
     'commands/smoke.cluster.test.ts',
   ]);
-  const checkers = globSync('src/checkers/*/*.test.ts', { cwd: ROOT }).map(dirname);
+  const parts = globSync('src/{checkers,kv/protocols}/*/*.test.ts', { cwd: ROOT }).map(dirname);
   const tested = new Set(paths.map(dirname));
-  expect(['src/kv/protocols/hermes', ...checkers].filter((each) => !tested.has(each))).toEqual([]);
+  expect(parts.filter((each) => !tested.has(each))).toEqual([]);
+  expect(paths).toContain('src/checkers/linearizability/brute-force.test.ts');
+});
+
+test('CI runs every file once, apart from those that npm test samples', async () => {
+  const paths = [...(await open('quick')).paths, ...(await open('remaining')).paths];
+  const expected = [...(await open('ci')).paths, ...globSync(SAMPLED_TESTS, { cwd: ROOT })];
+  expect(paths.toSorted()).toEqual(expected.toSorted());
+});
+
+test('every file that is listed as slow exists', () => {
+  const paths = [...SLOW_TESTS, ...SAMPLED_TESTS].flatMap((pattern) => {
+    const [start = '', names = '', end = ''] = pattern.split(/[{}]/);
+    return names.split(',').map((name) => start + name + end);
+  });
+  expect(paths.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
 });
