@@ -81,6 +81,7 @@ export class Documents {
 
   /** An object that shares half of the fields of the first event is a malformed event rather than a header. */
   #flushHeaders(event?: Json): void {
+    if (this.#headers.length === 0) return;
     const names = Object.keys(event ?? {});
     const isEvent = event !== undefined && this.#fields.mayBeFirstEvent(event);
     const headers = this.#headers.splice(0).filter(({ json, text, line }) => {
