@@ -75,7 +75,7 @@ async function recordRun(bug: BlindBug, seed: number): Promise<CachedRun> {
   const endNs = evidenceOf([anomaly], history.events).at(-1)?.time ?? Infinity;
   const shrunk = await shrinkFaults(until(endNs)(explicit), anomaly);
   if (shrunk === undefined) return { history };
-  const standing = plan.faults.filter(({ untilLast }) => untilLast).map(({ id }) => id);
+  const standing = plan.faults.filter(({ end }) => end.type === 'last').map(({ id }) => id);
   const ids = shrunk.faults.map(({ id }) => id);
   return { history, needed: ids.filter((id) => !standing.includes(id)) };
 }

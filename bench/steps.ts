@@ -24,6 +24,7 @@ import { readRecipe } from '../src/search/diagnosis/recipe-files.ts';
 import type { RecipeReport } from '../src/search/diagnosis/diagnosis-result.ts';
 import type { FailureGroup } from '../src/search/hunt/hunt-result.ts';
 import { readHunt, reproduces, startHermes, watch } from './run-hermes.ts';
+import { hasDiskTriggers } from '../src/nemesis/fault.ts';
 
 interface System {
   readonly args: readonly string[];
@@ -99,7 +100,7 @@ async function findRecipe(store: string, { signature }: System): Promise<RecipeR
   );
   return stored
     .filter((each) => each !== undefined)
-    .filter(({ recipe }) => recipe.steps.length <= 3 && recipe.steps.some(({ atStep }) => atStep))
+    .filter(({ recipe }) => recipe.steps.length <= 3 && hasDiskTriggers(recipe.steps))
     .map(({ report }) => report)
     .filter(({ shows }) => shows.some((each) => signature.test(each)))
     .toSorted((a, b) => Number(b.confirmed) - Number(a.confirmed))[0];

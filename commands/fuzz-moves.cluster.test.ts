@@ -5,6 +5,7 @@ import { afterAll, expect, test } from 'vitest';
 import { start } from '../src/cli/start.case.ts';
 import type { Plan } from '../src/runner/plan/plan.ts';
 import type { Results } from '../src/runner/run/results/results.ts';
+import { findWait } from '../src/nemesis/timing-access.ts';
 
 // Socket paths have a short length limit, so this is not the usual temporary directory.
 const directory = mkdtempSync('/tmp/hermes-moves-');
@@ -17,7 +18,7 @@ async function expectMoves(crash: string, flags: string) {
   expect(results.valid, stderr + JSON.stringify(results.anomalies)).toBe(true);
   expect(results.untested?.join()).not.toMatch(/partition sequences|disk write/);
   const plan = JSON.parse(readFileSync(join(results.files['dir']!, 'plan.json'), 'utf8')) as Plan;
-  const triggered = plan.faults.filter(({ afterWrites }) => afterWrites?.count === 1);
+  const triggered = plan.faults.filter((fault) => findWait(fault, 'disk-writes')?.count === 1);
   const effective = results.faults.filter(
     ({ id, bitten }) => bitten && triggered.some((fault) => fault.id === id),
   );

@@ -33,7 +33,8 @@ export type {
 export type { Served, ServeOptions } from './kv/replicated/serve.ts';
 export { random, type Random } from './base/random.ts';
 export type { Workload, WorkloadOptions } from './runner/clients/workload.ts';
-export type { Fault, FaultKind, Nemesis } from './nemesis/fault.ts';
+export type { FaultSpec as Fault, Nemesis } from './nemesis/custom-schedule.ts';
+export type { FaultKind } from './nemesis/fault.ts';
 export { type Connection, type ConnectOptions, connect } from './kv/replicated/connect.ts';
 export type { ReplicaLog } from './kv/server/replica-log.ts';
 export type { StateMachine } from './kv/replicated/state-machine.ts';

@@ -9,7 +9,7 @@ import { abortAfter, setLongTimeout, withTimeout } from '../base/timers.ts';
 import { describeError } from '../base/client-error.ts';
 import type { NodeName, NodeStatus } from '../base/operation.ts';
 import { SAME_WRITE_MS } from '../nemesis/disk-steps.ts';
-import { type Fault, type FaultReport, restoresDefaults } from '../nemesis/fault.ts';
+import { type Injection, type FaultReport, restoresDefaults } from '../nemesis/fault.ts';
 import type { Timing } from './runtime.ts';
 import type { Capabilities, Session, System, SystemEvent } from './system.ts';
 import type { NodeInfo } from './target/node-info.ts';
@@ -80,7 +80,7 @@ export class ClusterSystem implements System {
   readonly #excusedExits: SystemEvent[] = [];
   readonly #startedAt = process.hrtime.bigint();
   readonly #finished = Promise.withResolvers<void>();
-  readonly #activeFaults = new Map<number, Fault>();
+  readonly #activeFaults = new Map<number, Injection>();
   /** The members outside `--address` that `settled` also checks. */
   #dataMembers: readonly NodeInfo[] = [];
   #stopped: Promise<{ left: readonly string[] }> | undefined;
@@ -187,7 +187,7 @@ export class ClusterSystem implements System {
     return session;
   }
 
-  inject(fault: Fault, done: (report: FaultReport) => void): void {
+  inject(fault: Injection, done: (report: FaultReport) => void): void {
     this.#activeFaults.set(fault.id, fault);
     this.#inject(fault).then(done, (error: Error) => done(failedReport(fault.id, error)));
   }
@@ -307,9 +307,9 @@ export class ClusterSystem implements System {
     return { left: [...data, ...result.left] };
   }
 
-  async #inject(fault: Fault): Promise<FaultReport> {
+  async #inject(fault: Injection): Promise<FaultReport> {
     const { client, target, reconfigure } = this.#options;
-    if ('defaults' in fault.params) await reconfigure?.(restoresDefaults(fault));
+    if (fault.restartsWith !== undefined) await reconfigure?.(restoresDefaults(fault));
     return client.call('inject', { fault: await resolveLeader(fault, target, this.infos, client) });
   }
 
@@ -318,7 +318,8 @@ export class ClusterSystem implements System {
    * upgrade, waits until the system has recovered, as an operator does before the next node.
    */
   async #undo(id: number): Promise<FaultReport> {
-    const { kind, awaitsRestart = true, awaitsServices } = this.#activeFaults.get(id) ?? {};
+    const { kind, healing = {} } = this.#activeFaults.get(id) ?? {};
+    const { awaitsRestart = true, awaitsServices } = healing;
     const { client, target, timeScale = 1 } = this.#options;
     const report = await client.call('undo', { id });
     if (report.left === true) return report;

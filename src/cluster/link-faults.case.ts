@@ -5,7 +5,7 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { NodeName, Outcome } from '../base/operation.ts';
-import type { Fault, FaultReport, Link } from '../nemesis/fault.ts';
+import type { Injection, FaultReport, Link } from '../nemesis/fault.ts';
 import type { System } from './system.ts';
 
 export interface LinkConformance {
@@ -138,7 +138,16 @@ class Driver {
     links: readonly Link[] = LINKS,
     id = 1,
   ): Promise<FaultReport> {
-    const fault: Fault = { id, kind: 'link', shape, atNs: 0, forNs: 0, nodes: [], links, params };
+    const fault: Injection = {
+      id,
+      kind: 'link',
+      shape,
+      atNs: 0,
+      forNs: 0,
+      nodes: [],
+      links,
+      params,
+    };
     return new Promise((done) => this.system.inject(fault, done));
   }
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'vitest';
 import { start } from '../cli/start.case.ts';
-import type { Fault } from '../nemesis/fault.ts';
+import type { Injection } from '../nemesis/fault.ts';
 import type { Results } from '../runner/run/results/results.ts';
 import type { Behaviour } from './member-store.case.ts';
 
@@ -17,8 +17,8 @@ const TARGET = fileURLToPath(new URL('member-store.case.ts', import.meta.url));
 export async function changeMembers(
   dir: string,
   behaviour: readonly Behaviour[],
-  fault: Partial<Fault>,
-  overlapping?: Partial<Fault> & Pick<Fault, 'forNs'>,
+  fault: Partial<Injection>,
+  overlapping?: Partial<Injection> & Pick<Injection, 'forNs'>,
 ): Promise<Results & Record<'changes' | 'starts', readonly string[]>> {
   const first = { kind: 'member', nodes: ['n2'], atNs: 0.5e9, forNs: 1e6, ...fault };
   const faults = overlapping === undefined ? [first] : [first, overlapping];

@@ -4,7 +4,7 @@
  */
 import { afterAll, afterEach, describe, expect, test } from 'vitest';
 import type { NodeName, NodeStatus, Op, Outcome, Value } from '../base/operation.ts';
-import type { Fault } from '../nemesis/fault.ts';
+import type { Injection } from '../nemesis/fault.ts';
 import type { System } from './system.ts';
 import { resetCluster, resetNode } from '../cli/cluster/reset.ts';
 import type { ProgressObserver } from '../cli/cluster/members.ts';
@@ -76,7 +76,7 @@ class Lab {
   /** Kills the nodes simultaneously and returns a function that restarts them. */
   async kill(nodes: readonly NodeName[]): Promise<() => Promise<void>> {
     const id = ++this.#id;
-    const fault: Fault = { id, ...KILL, nodes };
+    const fault: Injection = { id, ...KILL, nodes };
     const report = await new Promise((done) => this.system.inject(fault, done));
     expect(report).toMatchObject({ bitten: true, counters: { killed: nodes.length } });
     return async () => {

@@ -2,7 +2,7 @@
 import { afterAll, expect, test } from 'vitest';
 import { replicaTarget } from '../kv/target/replica.ts';
 import { withSession } from '../runner/clients/send.ts';
-import type { Fault } from '../nemesis/fault.ts';
+import type { Injection } from '../nemesis/fault.ts';
 import type { Target } from './target.ts';
 import { usePrivateStateDirectory } from './lab.case.ts';
 import { processRuntime } from './local/local-runtime.ts';
@@ -39,7 +39,7 @@ test('a link fault adds to the delay between regions, which remains after it is 
         if (type === 'ok') return (system.nowNs() - startNs) / 1e6;
       }
     });
-  const fault: Fault = {
+  const fault: Injection = {
     id: 1,
     kind: 'link',
     shape: 'delay',

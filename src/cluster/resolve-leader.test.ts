@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
-import type { Fault } from '../nemesis/fault.ts';
+import type { Injection } from '../nemesis/fault.ts';
 import type { NodeInfo } from './target/node-info.ts';
 import { resolveLeader } from './resolve-leader.ts';
 import { mostFrequentId } from '../nemesis/cluster-state.ts';
 
 const infos = ['n1', 'n2', 'n3'].map((name) => ({ name }) as NodeInfo);
 const supervisor = { call: () => Promise.reject(new Error('only a project is described')) };
-const fault: Fault = {
+const fault: Injection = {
   id: 1,
   kind: 'partition',
   shape: 'leader',

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeName } from '../base/operation.ts';
 import { withTimeout } from '../base/timers.ts';
 import { withLeader } from '../nemesis/engine.ts';
-import type { Fault } from '../nemesis/fault.ts';
+import type { Injection } from '../nemesis/fault.ts';
 import type { NodeGroups } from '../nemesis/groups.ts';
 import type { NodeInfo } from './target/node-info.ts';
 import type { Target } from './target.ts';
@@ -23,11 +23,11 @@ const RESPONSE_WAIT_MS = 15_000;
  * if no node reports a leader. `infos` are the nodes that clients connect to.
  */
 export async function resolveLeader(
-  fault: Fault,
+  fault: Injection,
   target: Pick<Target, 'leader'>,
   infos: readonly NodeInfo[],
   supervisor: Supervisor,
-): Promise<Fault> {
+): Promise<Injection> {
   if (fault.nodes !== 'leader') return fault;
   const isProject = infos[0]?.service !== undefined;
   const { layout } = isProject ? await supervisor.call('describe', {}) : {};

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { afterAll, describe, expect, test } from 'vitest';
-import type { Fault, FaultReport, Link } from '../nemesis/fault.ts';
+import type { Injection, FaultReport, Link } from '../nemesis/fault.ts';
 import type { System } from './system.ts';
 import { conforms, type SystemUnderTest } from './target.case.ts';
 import { clusterNames } from './state/state-directory.ts';
@@ -87,7 +87,7 @@ function getFaults(system: System) {
     ['n1', 'n2'],
     ['n2', 'n1'],
   ];
-  const inject = (kind: Fault['kind'], shape: string): Promise<FaultReport> =>
+  const inject = (kind: Injection['kind'], shape: string): Promise<FaultReport> =>
     new Promise((done) => {
       const fault = { id: 1, kind, shape, atNs: 0, forNs: 0, nodes: [], links, params: {} };
       system.inject(fault, done);

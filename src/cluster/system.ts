@@ -4,7 +4,8 @@
  */
 import type { NodeName, NodeStatus, Op, Outcome } from '../base/operation.ts';
 import type { DiskRequest, DiskResult } from '../nemesis/disk-requests.ts';
-import type { Fault, FaultReport, MessageTrigger } from '../nemesis/fault.ts';
+import type { FaultReport, Injection } from '../nemesis/fault.ts';
+import type { MessageTrigger } from '../nemesis/timing.ts';
 import type { FaultSupport } from '../nemesis/support.ts';
 import type { ExitEvent } from './exits/assess-exit.ts';
 import type { Peek } from './target.ts';
@@ -38,7 +39,7 @@ export interface System {
   session(node: NodeName): Session;
   /** Sets how long the sessions that are opened from now on wait for a response. A simulated system does not have it. */
   setClientTimeout?(ms: number): void;
-  inject(fault: Fault, done: (report: FaultReport) => void): void;
+  inject(fault: Injection, done: (report: FaultReport) => void): void;
   undo(id: number, done: (report: FaultReport) => void): void;
   status(node: NodeName, done: (status: NodeStatus | undefined) => void): void;
   /**
@@ -146,7 +147,7 @@ export type SystemEvent =
 /** A fault that `hermes cluster` has injected or healed. */
 export interface ManualFault {
   readonly phase: 'start' | 'stop';
-  readonly fault: Fault;
+  readonly fault: Injection;
   readonly report: FaultReport;
 }
 

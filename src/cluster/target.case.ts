@@ -4,7 +4,7 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { NodeName, NodeStatus, Op, Outcome } from '../base/operation.ts';
-import { FAULT_KINDS, type Fault, type FaultReport, type Link } from '../nemesis/fault.ts';
+import { FAULT_KINDS, type Injection, type FaultReport, type Link } from '../nemesis/fault.ts';
 import type { Session, System, SystemEvent } from './system.ts';
 
 /** A system that was started for the suite. */
@@ -89,7 +89,7 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
     const up = (session: Session): Promise<void> => new Promise((done) => session.onUp(done));
     const submit = (session: Session, op: Op): Promise<Outcome> =>
       new Promise((done) => session.submit(op, done));
-    const inject = (given: Partial<Fault> & Pick<Fault, 'kind'>): Promise<FaultReport> =>
+    const inject = (given: Partial<Injection> & Pick<Injection, 'kind'>): Promise<FaultReport> =>
       new Promise((done) => system.inject({ ...NO_FAULT, ...given }, done));
     const undo = (id: number): Promise<FaultReport> => new Promise((done) => system.undo(id, done));
     const status = (node: NodeName): Promise<NodeStatus | undefined> =>
@@ -185,7 +185,7 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
 
     /** Injects a fault, writes on all nodes for a while, heals it and returns the final report. */
     async function writeUnderFault(
-      fault: Partial<Fault> & Pick<Fault, 'kind'>,
+      fault: Partial<Injection> & Pick<Injection, 'kind'>,
       value: Op['value'] = 1,
     ): Promise<FaultReport> {
       const first = await inject(fault);
@@ -477,7 +477,7 @@ export function conforms({ name, open, skips, unavailable }: Conformance): void 
   });
 }
 
-const NO_FAULT: Omit<Fault, 'kind'> = {
+const NO_FAULT: Omit<Injection, 'kind'> = {
   id: 1,
   shape: '',
   atNs: 0,

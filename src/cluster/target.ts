@@ -4,7 +4,7 @@
  */
 import type { Mode } from '../base/mode.ts';
 import type { NodeName, NodeStatus, OpName, Value } from '../base/operation.ts';
-import type { Fault, FaultKind } from '../nemesis/fault.ts';
+import type { Injection, FaultKind } from '../nemesis/fault.ts';
 import type { SqlAccess } from './target/sql-access.ts';
 import type { Client } from './target/client.ts';
 import type { NodeInfo } from './target/node-info.ts';
@@ -230,8 +230,8 @@ export interface MemberChanges {
 
 /** Injects and heals faults inside a node's process. Both methods resolve with the counters that the node measured. */
 export interface ProgramFaults {
-  apply(node: NodeInfo, fault: Fault, signal: AbortSignal): Promise<Record<string, number>>;
-  undo(node: NodeInfo, fault: Fault, signal: AbortSignal): Promise<Record<string, number>>;
+  apply(node: NodeInfo, fault: Injection, signal: AbortSignal): Promise<Record<string, number>>;
+  undo(node: NodeInfo, fault: Injection, signal: AbortSignal): Promise<Record<string, number>>;
 }
 
 /** One replica's local copy of a key. hermes compares the copies at the end of a run. */

@@ -7,7 +7,7 @@ import { freshSeed } from '../runner/fuzz-batch.ts';
 import { fuzzRun } from '../runner/fuzz-run.ts';
 import { compilePatterns } from '../checkers/analyze/log-patterns.ts';
 import type { Workload } from '../runner/clients/workload.ts';
-import type { Nemesis } from '../nemesis/fault.ts';
+import type { Nemesis } from '../nemesis/custom-schedule.ts';
 import {
   describeObjects,
   extractObjects,

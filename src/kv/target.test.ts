@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Plan } from '../runner/plan/plan.ts';
 import { listWarnings } from '../runner/plan/plan-warnings.ts';
+import { ON_SCHEDULE } from '../nemesis/timing.ts';
 import store from './target.ts';
 
 const subject = store.createSubject({});
@@ -40,7 +41,7 @@ test('does not warn of the unsynced log with steps, which can expose it', () => 
 
 test('warns of a schedule that kills every in-memory replica', () => {
   const kill = { id: 0, kind: 'kill', shape: 'all', nodes: PLAN.nodes, links: [], params: {} };
-  const faults = [{ ...kill, atNs: 1e9, forNs: 1e9 }];
+  const faults = [{ ...ON_SCHEDULE, ...kill, atNs: 1e9, forNs: 1e9 }];
   const plan = { ...PLAN, runtime: 'netns', faults } as unknown as Plan;
   expect(listWarnings(plan, subject)).toEqual([expect.stringMatching(/^the schedule violates /)]);
 });

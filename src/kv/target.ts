@@ -1,6 +1,7 @@
 /** The built-in store as a system under test. This is the only module of `kv` that the runner loads. */
 import { findViolation, killsNodes } from '../nemesis/constraints.ts';
 import { stretchFaults } from '../nemesis/fault.ts';
+import { findSequence } from '../nemesis/timing-access.ts';
 import { planOptions } from '../runner/plan/plan-cluster.ts';
 import type { Plan } from '../runner/plan/plan.ts';
 import { regionTimeScale } from '../cluster/regions/regions.ts';
@@ -121,7 +122,7 @@ function scheduleWarnings(
   const relevant = faults.filter(
     (fault) =>
       !killsNodes(fault) ||
-      (survives.data === 'memory' && !(fault.sequence && fault.params['survivors'])),
+      (survives.data === 'memory' && !(findSequence(fault) && fault.params['survivors'])),
   );
   // The constraints assume the default timeouts, so a schedule that was slowed down for regions is checked as drawn.
   const asDrawn = stretchFaults(relevant, 1 / regionTimeScale(regions));

@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import type { NodeName } from '../base/operation.ts';
 import { cut } from './draw.ts';
-import type { Fault } from './fault.ts';
+import type { Injection } from './fault.ts';
 import { findViolation, REJOIN_NS } from './constraints.ts';
 
 const names = (n: number): NodeName[] => Array.from({ length: n }, (_, i) => `n${i + 1}`);
 const three = names(3);
 
-const fault = (over: Partial<Fault> & Pick<Fault, 'kind' | 'shape'>): Fault => ({
+const fault = (over: Partial<Injection> & Pick<Injection, 'kind' | 'shape'>): Injection => ({
   id: 1,
   atNs: 1e9,
   forNs: 1e9,
@@ -19,7 +19,7 @@ const fault = (over: Partial<Fault> & Pick<Fault, 'kind' | 'shape'>): Fault => (
 
 describe('constraint violations', () => {
   const later = (s: number) => ({ atNs: 1e9 + s * 1e9 });
-  const kill = (node: NodeName, s = 0): Fault =>
+  const kill = (node: NodeName, s = 0): Injection =>
     fault({ kind: 'kill', shape: 'one', nodes: [node], ...later(s) });
 
   test('include killing all nodes at once, or in turn before any has recovered', () => {
@@ -58,7 +58,7 @@ describe('constraint violations', () => {
   });
 
   test('include clock errors beyond the lease tolerance, but not wall clock skew', () => {
-    const clock = (shape: string, params: Fault['params']): string | undefined =>
+    const clock = (shape: string, params: Injection['params']): string | undefined =>
       findViolation([fault({ kind: 'clock', shape, nodes: ['n1'], params })], three);
     expect(clock('drift', { ratePpm: -5000 })).toMatch(/drifts a clock by -5000 ppm/);
     expect(clock('bump', { offsetMs: 500 })).toMatch(/by 500 ms at once/);

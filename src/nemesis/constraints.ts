@@ -10,7 +10,7 @@
  * covers those, and is checked when the fault is injected.
  */
 import type { NodeName } from '../base/operation.ts';
-import type { Fault } from './fault.ts';
+import type { Injection } from './fault.ts';
 import { KINDS, getShapeSpec } from './kinds.ts';
 import type { Link } from './selection.ts';
 
@@ -30,13 +30,13 @@ interface DataGap {
 }
 
 /** Returns whether the fault kills nodes and thereby destroys their in-memory data. */
-export function killsNodes({ kind, shape }: Pick<Fault, 'kind' | 'shape'>): boolean {
+export function killsNodes({ kind, shape }: Pick<Injection, 'kind' | 'shape'>): boolean {
   return KINDS[kind].costs(shape) === 'memory';
 }
 
 /** Returns a description of the first constraint that the schedule violates, if any. */
 export function findViolation(
-  faults: readonly Fault[],
+  faults: readonly Injection[],
   nodes: readonly NodeName[],
 ): string | undefined {
   for (const fault of faults) {
@@ -48,27 +48,27 @@ export function findViolation(
 
 /** Describes the constraint that `fault` violates in combination with `faults`, which may include it. */
 function findViolationBy(
-  fault: Fault,
-  faults: readonly Fault[],
+  fault: Injection,
+  faults: readonly Injection[],
   nodes: readonly NodeName[],
 ): string | undefined {
   return neverEnds(fault) ?? exceedsBounds(fault) ?? killsLastCopy(fault, faults, nodes);
 }
 
-function neverEnds(fault: Fault): string | undefined {
+function neverEnds(fault: Injection): string | undefined {
   return Number.isFinite(fault.forNs) && fault.forNs > 0
     ? undefined
     : `${describeFault(fault)} is never healed`;
 }
 
-function exceedsBounds(fault: Fault): string | undefined {
+function exceedsBounds(fault: Injection): string | undefined {
   const violation = KINDS[fault.kind].violates?.(fault);
   return violation && `${describeFault(fault)} ${violation}`;
 }
 
 function killsLastCopy(
-  fault: Fault,
-  faults: readonly Fault[],
+  fault: Injection,
+  faults: readonly Injection[],
   nodes: readonly NodeName[],
 ): string | undefined {
   if (!killsNodes(fault)) return undefined;
@@ -94,16 +94,16 @@ function killsLastCopy(
   return undefined;
 }
 
-export const isRolling = (fault: Fault): boolean => getShapeSpec(fault)?.rolling === true;
+export const isRolling = (fault: Injection): boolean => getShapeSpec(fault)?.rolling === true;
 
 /** Returns the time until which a fault may keep nodes from having the data. */
-function recoveryEndNs(fault: Pick<Fault, 'atNs' | 'forNs'>): number {
+function recoveryEndNs(fault: Pick<Injection, 'atNs' | 'forNs'>): number {
   return fault.atNs + fault.forNs + REJOIN_NS;
 }
 
 /** Caches the results of `findDataGaps`, which is called with the same faults for every candidate. */
 const gapCache = new WeakMap<
-  Fault,
+  Injection,
   { readonly nodes: readonly NodeName[]; readonly gaps: readonly DataGap[] }
 >();
 
@@ -111,7 +111,7 @@ const gapCache = new WeakMap<
  * Returns which nodes may lack the data because of a fault, and when. Rolling kills are excluded, because
  * `killsLastCopy` counts them itself.
  */
-function getDataGaps(fault: Fault, nodes: readonly NodeName[]): readonly DataGap[] {
+function getDataGaps(fault: Injection, nodes: readonly NodeName[]): readonly DataGap[] {
   const cached = gapCache.get(fault);
   if (cached?.nodes === nodes) return cached.gaps;
   const gaps = findDataGaps(fault, nodes);
@@ -119,7 +119,7 @@ function getDataGaps(fault: Fault, nodes: readonly NodeName[]): readonly DataGap
   return gaps;
 }
 
-function findDataGaps(fault: Fault, nodes: readonly NodeName[]): DataGap[] {
+function findDataGaps(fault: Injection, nodes: readonly NodeName[]): DataGap[] {
   const { costs, onLink } = KINDS[fault.kind];
   const cost = costs(fault.shape);
   if (isRolling(fault) || cost === 'nothing') return [];
@@ -131,7 +131,7 @@ function findDataGaps(fault: Fault, nodes: readonly NodeName[]): DataGap[] {
   return [{ nodes: unreachableNodes, fromNs: fault.atNs + MIN_DETECTION_NS, toNs }];
 }
 
-function affectedNodes(fault: Fault, nodes: readonly NodeName[]): readonly NodeName[] {
+function affectedNodes(fault: Injection, nodes: readonly NodeName[]): readonly NodeName[] {
   return fault.nodes === 'leader' ? nodes : fault.nodes;
 }
 
@@ -139,7 +139,7 @@ function affectedNodes(fault: Fault, nodes: readonly NodeName[]): readonly NodeN
  * Returns the nodes that a partition may evict. These are all nodes with a cut link, except those in a fully connected
  * majority that is cut off from the rest in both directions.
  */
-function evictableNodes(fault: Fault, nodes: readonly NodeName[]): readonly NodeName[] {
+function evictableNodes(fault: Injection, nodes: readonly NodeName[]): readonly NodeName[] {
   if (fault.nodes === 'leader' && fault.links.length === 0) return nodes;
   const cut = new Set(fault.links.map((link) => link.join(' ')));
   const isLinkUp = ([a, b]: Link): boolean => !cut.has(`${a} ${b}`);
@@ -158,7 +158,7 @@ function evictableNodes(fault: Fault, nodes: readonly NodeName[]): readonly Node
   });
 }
 
-function describeFault({ kind, shape, atNs, nodes }: Fault): string {
+function describeFault({ kind, shape, atNs, nodes }: Injection): string {
   const name = shape === '' ? kind : `${kind}:${shape}`;
   const subject =
     nodes === 'leader' ? ' of the leader' : nodes.length > 0 ? ` of ${nodes.join(' ')}` : '';

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import type { NodeName } from '../base/operation.ts';
 import { cut } from './draw.ts';
 import { FaultEngine } from './engine.ts';
-import type { Fault, FaultReport } from './fault.ts';
+import type { Injection, FaultReport } from './fault.ts';
 import { FAULT_KINDS, KINDS, shapeNames } from './kinds.ts';
 import { buildFault, Lab, status } from './fault-site.case.ts';
 import { runWork, type Work } from './work.ts';
@@ -29,12 +29,12 @@ function lab() {
   return {
     at,
     engine,
-    inject: (fault: Fault): FaultReport => report(engine.inject(fault)),
+    inject: (fault: Injection): FaultReport => report(engine.inject(fault)),
     undo: (id: number): FaultReport => report(engine.undo(id)),
   };
 }
 
-const kill = (id: number, nodes: readonly NodeName[], survivors = 0): Fault =>
+const kill = (id: number, nodes: readonly NodeName[], survivors = 0): Injection =>
   buildFault(id, { kind: 'kill', nodes, params: survivors === 0 ? {} : { survivors } });
 
 describe('a node affected by two faults', () => {

@@ -5,7 +5,7 @@
 import { nodeName } from '../base/node-name.ts';
 import type { NodeName } from '../base/operation.ts';
 import { cut } from './draw.ts';
-import type { Fault, FaultReport } from './fault.ts';
+import type { Injection, FaultReport } from './fault.ts';
 import { KINDS, getShapeSpec } from './kinds.ts';
 import type { ActiveFault, FaultCoordinator, FaultSite, Restorer } from './fault-site.ts';
 import { MemberRestoration } from './kinds/member-restoration.ts';
@@ -14,7 +14,7 @@ import { mostFrequentId, selectVictims } from './cluster-state.ts';
 import { all, fromSync, fromCallback, type Work } from './work.ts';
 
 interface TrackedFault extends ActiveFault {
-  readonly fault: Fault;
+  readonly fault: Injection;
   /** Whether the fault is still being injected. `waiting` holds the callbacks to run when that finishes. */
   busy: boolean;
   readonly waiting: (() => void)[];
@@ -45,7 +45,7 @@ export class FaultEngine implements FaultCoordinator {
   }
 
   /** Injects a fault. Errors are returned in the report rather than thrown. */
-  *inject(requested: Fault): Work<FaultReport> {
+  *inject(requested: Injection): Work<FaultReport> {
     const fault = yield* this.#resolveLeader(requested);
     if (fault === undefined) return rejectionReport(requested, 'no node reports a leader');
     if (this.#active.has(fault.id))
@@ -136,7 +136,7 @@ export class FaultEngine implements FaultCoordinator {
   }
 
   /** Replaces `leader` in a fault with the current leader. Yields undefined if no node reports one. */
-  *#resolveLeader(fault: Fault): Work<Fault | undefined> {
+  *#resolveLeader(fault: Injection): Work<Injection | undefined> {
     if (fault.nodes !== 'leader') return fault;
     const statuses = (yield* this.#site.statuses()) ?? [];
     const id = mostFrequentId(statuses.map(({ leader }) => leader));
@@ -145,20 +145,24 @@ export class FaultEngine implements FaultCoordinator {
 }
 
 /** Returns whether a fault other than a membership change cuts off or stops nodes. */
-function isOutage({ kind }: Fault): boolean {
+function isOutage({ kind }: Injection): boolean {
   const { silences, leaderOutage } = KINDS[kind];
   return kind !== 'member' && (silences === true || leaderOutage !== undefined);
 }
 
 /** Aims a fault at the given leader. A link fault gets all of the leader's links. */
-export function withLeader(fault: Fault, leader: NodeName, nodes: readonly NodeName[]): Fault {
+export function withLeader<F extends Injection>(
+  fault: F,
+  leader: NodeName,
+  nodes: readonly NodeName[],
+): F {
   const others = nodes.filter((name) => name !== leader);
   const needsLinks = KINDS[fault.kind].onLink !== undefined && fault.links.length === 0;
   const links = needsLinks ? cut([leader], others) : fault.links;
   return { ...fault, nodes: [leader], links };
 }
 
-export function rejectionReport({ id, links }: Fault, error: string): FaultReport {
+export function rejectionReport({ id, links }: Injection, error: string): FaultReport {
   return { ...EMPTY_REPORT, id, links, error };
 }
 

@@ -2,7 +2,7 @@
 import { nodeId } from '../base/node-name.ts';
 import type { NodeName, NodeStatus } from '../base/operation.ts';
 import type { DiskRequest, DiskResult } from './disk-requests.ts';
-import type { Fault } from './fault.ts';
+import type { Injection } from './fault.ts';
 import type { FaultSite, Shutdown } from './fault-site.ts';
 import { fromSync, fromCallback, type Work } from './work.ts';
 
@@ -150,6 +150,9 @@ export class Lab implements FaultSite {
   }
 }
 
-export function buildFault(id: number, given: Partial<Fault> & Pick<Fault, 'kind'>): Fault {
+export function buildFault(
+  id: number,
+  given: Partial<Injection> & Pick<Injection, 'kind'>,
+): Injection {
   return { id, shape: 'one', atNs: 0, forNs: 0, nodes: [], links: [], params: {}, ...given };
 }

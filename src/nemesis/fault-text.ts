@@ -3,23 +3,21 @@ import { plural } from '../base/format.ts';
 import type { NodeName } from '../base/operation.ts';
 import { formatStepTrigger } from './disk-steps.ts';
 import { parseDistribution } from './distribution.ts';
+import { type CoverageGoal, type Fault, type Schedule, scheduleEndNs } from './fault.ts';
+import type { End, Episode, Wait } from './timing.ts';
 import {
-  type CoverageGoal,
-  type Episode,
-  type Fault,
-  type Schedule,
-  scheduleEndNs,
-} from './fault.ts';
+  findEpisode,
+  findHandover,
+  isCompanion,
+  isHandover,
+  isInEpisode,
+  needsLaggingNode,
+} from './timing-access.ts';
+import { type FaultSummary, summarizeFault } from './fault-summary.ts';
 import type { Link } from './selection.ts';
 
 /** Formats a fault, such as `partition one-way n1→n2` or `messages lose 30 % on all links`. */
-export function formatFault(
-  fault: Pick<
-    Fault,
-    'kind' | 'shape' | 'nodes' | 'links' | 'params' | 'messageTypes' | 'atStep' | 'maintenance'
-  >,
-  nodes: readonly NodeName[],
-): string {
+export function formatFault(fault: FaultSummary, nodes: readonly NodeName[]): string {
   const types = fault.messageTypes === undefined ? '' : `of ${fault.messageTypes.join(', ')}`;
   const name = [fault.kind === 'custom' ? '' : fault.kind, fault.shape].join(' ').trim();
   return [name, formatParams(fault.params), types, formatScope(fault, nodes), formatMoment(fault)]
@@ -32,14 +30,14 @@ export function formatSchedule(
   { faults, skipped, coverage }: Schedule,
   nodes: readonly NodeName[],
 ): string[] {
-  const isTimed = ({ handover, accompanies, episode }: Fault): boolean =>
-    !handover && !accompanies && !episode;
-  const untimed = faults.filter((fault) => !isTimed(fault) && !fault.episode);
-  const episodes = faults.filter(({ episode }) => episode !== undefined);
+  const isTimed = (fault: Fault): boolean =>
+    !isHandover(fault) && !isCompanion(fault) && !isInEpisode(fault);
+  const untimed = faults.filter((fault) => !isTimed(fault) && !isInEpisode(fault));
+  const episodes = faults.filter(isInEpisode);
   return [
     ...faults.filter(isTimed).map((fault) => {
       const period = formatPeriod(fault.atNs, fault.atNs + fault.forNs);
-      return `${period}  ${formatFault(fault, nodes)}${formatTrigger(fault)}`;
+      return `${period}  ${formatPlanned(fault, nodes)}`;
     }),
     ...formatHandovers(untimed, nodes, coverage),
     ...formatEpisodes(episodes, nodes),
@@ -56,8 +54,8 @@ function formatHandovers(
   const period = formatPeriod(faults[0].atNs, scheduleEndNs(faults));
   let count = 0;
   const lines = faults.map((fault) => {
-    const label = fault.handover === undefined ? '' : `handover ${++count}`;
-    return `${label.padStart(period.length)}  ${formatFault(fault, nodes)}${formatMove(fault)}`;
+    const label = isHandover(fault) ? `handover ${++count}` : '';
+    return `${label.padStart(period.length)}  ${formatPlanned(fault, nodes)}`;
   });
   const length =
     coverage === undefined
@@ -69,12 +67,11 @@ function formatHandovers(
 function formatEpisodes(faults: readonly Fault[], nodes: readonly NodeName[]): string[] {
   if (faults[0] === undefined) return [];
   const width = formatPeriod(0, 0).length;
+  const episodes = faults.map(findEpisode);
   const lines = faults.flatMap((fault, i) => {
-    const { number, leaders, action, isScripted } = fault.episode as Episode;
-    const label = number === faults[i - 1]?.episode?.number ? '' : `episode ${number}`;
-    const together = fault.accompanies ? ', at the same time' : '';
-    const aim = leaders === undefined ? '' : ', moved to the leader';
-    const line = `${formatFault(fault, nodes)}${together || aim}${formatScriptedPart(fault)}`;
+    const { number, action, isScripted } = episodes[i] as Episode;
+    const label = number === episodes[i - 1]?.number ? '' : `episode ${number}`;
+    const line = formatPlanned(fault, nodes);
     const rows = isScripted && label !== '' ? [`${action}:`, line] : [line];
     return rows.map((row, j) => `${(j === 0 ? label : '').padStart(width)}  ${row}`);
   });
@@ -85,16 +82,59 @@ function formatEpisodes(faults: readonly Fault[], nodes: readonly NodeName[]): s
   ];
 }
 
-function formatScriptedPart({ encloses, whileLagging }: Fault): string {
-  if (encloses) return ', while the next faults occur';
-  return whileLagging ? ', if the follower still lags' : '';
+/** Formats a fault with those parts of its timing that the heading of its phase does not state. */
+function formatPlanned(fault: Fault, nodes: readonly NodeName[]): string {
+  const completes = findHandover(fault)?.completes;
+  return [
+    formatFault(summarizeFault(fault), nodes),
+    isCompanion(fault) && isInEpisode(fault) && 'at the same time',
+    ...fault.waits.map((wait) => describeWait(wait, isInEpisode(fault))),
+    describeEnd(fault.end),
+    needsLaggingNode(fault) && 'if the follower still lags',
+    completes !== undefined && `which ends "${completes}"`,
+  ]
+    .filter(Boolean)
+    .join(', ');
 }
 
-function formatMove({ handover, afterWrites, afterTakeover }: Fault): string {
-  if (afterTakeover) return ', after the takeover';
-  if (afterWrites !== undefined) return `, after ${plural(afterWrites.count, 'disk write')}`;
-  const updates = handover?.updates === 0 ? ', without updates' : '';
-  return `${updates}${handover?.completes === undefined ? '' : `, which ends "${handover.completes}"`}`;
+function describeWait(wait: Wait, inEpisode: boolean): string {
+  switch (wait.type) {
+    case 'leader':
+      return 'moved to the leader';
+    case 'operation':
+      return inEpisode ? '' : `after the next ${wait.name}`;
+    case 'message':
+      return `moved to the ${wait.message.target} of the next ${wait.message.type}`;
+    case 'disk-operation':
+      return wait.at.inRecovery && !inEpisode ? 'in the recovery' : '';
+    case 'disk-writes':
+      return `after ${plural(wait.count, 'disk write')}`;
+    case 'takeover':
+      return 'after the takeover';
+    case 'lagging':
+    case 'settled':
+    case 'recovered':
+    case 'follower':
+    case 'busy':
+      return '';
+  }
+}
+
+function describeEnd(end: End): string {
+  switch (end.type) {
+    case 'enclosed':
+      return 'while the next faults occur';
+    case 'last':
+      return 'or until the handovers end';
+    case 'takeover':
+      return end.updates === 0 ? 'without updates' : '';
+    case 'duration':
+    case 'outage':
+    case 'crash':
+    case 'failover':
+    case 'reaction':
+      return '';
+  }
 }
 
 function formatPeriod(fromNs: number, toNs: number): string {
@@ -105,18 +145,10 @@ function formatPeriod(fromNs: number, toNs: number): string {
 export function formatMoment({
   atStep,
   maintenance,
-}: Pick<Fault, 'atStep' | 'maintenance'>): string {
+}: Pick<FaultSummary, 'atStep' | 'maintenance'>): string {
   return [atStep && formatStepTrigger(atStep), maintenance && `during ${maintenance}`]
     .filter(Boolean)
     .join(' ');
-}
-
-function formatTrigger({ after, onMessage, atStep, untilLast }: Fault): string {
-  if (untilLast) return ', or until the handovers end';
-  if (atStep !== undefined) return atStep.inRecovery ? ', in the recovery' : '';
-  if (onMessage !== undefined)
-    return `, moved to the ${onMessage.target} of the next ${onMessage.type}`;
-  return after === undefined ? '' : `, after the next ${after}`;
 }
 
 function formatParams(params: Fault['params']): string {

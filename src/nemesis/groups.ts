@@ -6,7 +6,7 @@ import { nodeName } from '../base/node-name.ts';
 import type { NodeName } from '../base/operation.ts';
 import type { Random } from '../base/random.ts';
 import { cut } from './draw.ts';
-import type { Fault } from './fault.ts';
+import type { Fault, Injection } from './fault.ts';
 import { getSelector } from './kinds.ts';
 
 export interface NodeGroups {
@@ -68,7 +68,7 @@ export function listDataNodes({ aimed, data }: NodeGroups): readonly NodeName[] 
 }
 
 /** Returns the nodes that a partition separates from all others. */
-export function listIsolated({ kind, shape, nodes }: Fault): readonly NodeName[] {
+export function listIsolated({ kind, shape, nodes }: Injection): readonly NodeName[] {
   const isolates = kind === 'partition' && (SPLITS.has(shape) || shape === 'leader');
   return isolates && nodes !== 'leader' ? nodes : [];
 }

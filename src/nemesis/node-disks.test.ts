@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { FaultEngine } from './engine.ts';
-import type { Fault, FaultReport } from './fault.ts';
+import type { Injection, FaultReport } from './fault.ts';
 import { buildFault, Lab } from './fault-site.case.ts';
 import { runWork, type Work } from './work.ts';
 
 /** Injects and heals a fault, and returns its final report. */
-function run(lab: Lab, fields: Partial<Fault> & Pick<Fault, 'kind'>): FaultReport {
+function run(lab: Lab, fields: Partial<Injection> & Pick<Injection, 'kind'>): FaultReport {
   lab.disks &&= { ...lab.disks, hasFaultPoints: false };
   const engine = new FaultEngine(lab);
   const finish = (work: Work<FaultReport>): FaultReport => {

@@ -1,12 +1,12 @@
 /** Moves a fault to a node that is known only at run time. */
 import type { NodeName } from '../base/operation.ts';
-import type { Fault, Link } from './fault.ts';
+import type { Injection, Link } from './fault.ts';
 
 /**
  * Swaps `target` with the fault's first node, or with the source of its first link. The fault keeps its shape, so a
  * minority stays a minority. It is unchanged if it has neither, or if it is aimed at the leader.
  */
-export function retarget(fault: Fault, target: NodeName): Fault {
+export function retarget<F extends Injection>(fault: F, target: NodeName): F {
   const { nodes, links } = fault;
   const first = nodes[0] ?? links[0]?.[0];
   if (nodes === 'leader' || first === undefined) return fault;

@@ -3,7 +3,7 @@ import { fromKeys } from '../base/from-keys.ts';
 import type { NodeName } from '../base/operation.ts';
 import { random } from '../base/random.ts';
 import { UserError } from '../base/user-error.ts';
-import type { Fault, Schedule } from './fault.ts';
+import type { Injection, Schedule } from './fault.ts';
 import { type FaultKind, getSelector } from './kinds.ts';
 import { type FaultChoice, formatChoice, parseNemesis } from './nemesis.ts';
 
@@ -71,7 +71,7 @@ export function withExclusions(support: FaultSupport, words: readonly string[] =
 
 export function isExcluded(
   support: FaultSupport,
-  { kind, shape }: Pick<Fault, 'kind' | 'shape'>,
+  { kind, shape }: Pick<Injection, 'kind' | 'shape'>,
 ): boolean {
   return support[kind] === EXCLUDED || support[`${kind}:${shape}`] === EXCLUDED;
 }

@@ -24,6 +24,7 @@ import { findKnobFallback } from './server-settings-fallback.ts';
 import { tryDefaults } from './try-defaults.ts';
 import type { FuzzObserver, FuzzResult, FuzzRunOptions, StartedRun } from './fuzz-types.ts';
 import type { OpenRun } from './run/run-extension.ts';
+import { findWait, isHandover } from '../nemesis/timing-access.ts';
 
 /**
  * Runs one seed and returns its result, whatever the verdict. Throws a `UserError` for problems that the user can fix.
@@ -155,7 +156,12 @@ async function replan(run: StartedRun, { system, extensions }: OpenRun): Promise
   const setup = { ...run.setup, context: { ...context, services, ...detected } };
   const plan = makePlan(request, run.plan.seed, setup.context);
   await writePlan(run.directory, plan);
-  if (detected.dynamicQuorum && plan.faults.some(({ handover, settleNs }) => handover ?? settleNs))
+  if (
+    detected.dynamicQuorum &&
+    plan.faults.some(
+      (fault) => isHandover(fault) || findWait(fault, 'settled') || findWait(fault, 'recovered'),
+    )
+  )
     notes.push('the quorum follows the membership, so all nodes rejoin between faults');
   const changes = notes.filter((note) => note !== undefined);
   const warnings = [...changes, ...collectWarnings(plan, setup, run.options)];

@@ -67,8 +67,8 @@ async function writeAndRestart(
   // An update without a response may still take effect, so each attempt has its own key.
   const hasWritten = await retry(system, plan, () => createScript(plan, ++key, lists).slice(0, -1));
   if (!hasWritten) return 'no key could be written';
-  for (const defaults of [1, 0]) {
-    const { error } = await crash(system, { ...restart, kind: 'kill', params: { defaults } });
+  for (const restartsWith of ['defaults', 'drawn'] as const) {
+    const { error } = await crash(system, { ...restart, kind: 'kill', restartsWith });
     if (error !== undefined) return error;
     if (!(await retry(system, plan, () => createScript(plan, key, lists).slice(-1))))
       return 'a key could not be read again';

@@ -1,5 +1,6 @@
 /** Draws the phases of a run above the faults that the planner draws for each preset. */
 import type { Fault } from '../../../src/nemesis/fault.ts';
+import { findSequence, findWait } from '../../../src/nemesis/timing-access.ts';
 import { makePlan } from '../../../src/runner/plan/make-plan.ts';
 import type { PlanRequest } from '../../../src/runner/plan/plan-request.ts';
 import { prepareTest } from '../../../src/extensions/extensions.ts';
@@ -43,9 +44,9 @@ async function planFaults(preset: string): Promise<readonly Fault[]> {
   // The example of `fitted` must show overlap, and no fault that waits for a message, which has no planned time.
   for (let seed = 1; seed <= MAX_SEED; seed++) {
     const { faults } = makePlan(request, seed, context);
-    const overlaps = faults.some(({ sequence }) => sequence !== faults[0]?.sequence);
+    const overlaps = new Set(faults.map(findSequence)).size > 1;
     if (preset === 'fitted' && !overlaps) continue;
-    if (faults.every(({ onMessage }) => onMessage === undefined)) return faults;
+    if (!faults.some((fault) => findWait(fault, 'message'))) return faults;
   }
   throw new Error(`No seed up to ${MAX_SEED} gives an example of ${preset}.`);
 }

@@ -1,7 +1,7 @@
 /** Collects the status of a running cluster from its supervisor and its nodes. */
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
-import type { Fault } from '../../nemesis/fault.ts';
+import type { Injection } from '../../nemesis/fault.ts';
 import type { Target } from '../../cluster/target.ts';
 import type { ClusterDescription } from '../../cluster/supervisor/supervisor-config.ts';
 import { mostFrequentId } from '../../nemesis/cluster-state.ts';
@@ -51,7 +51,7 @@ export interface ClusterReport {
   /** The initial members, including any that were removed since. Only these nodes vote on views. */
   readonly founders: readonly NodeName[];
   /** The active faults. */
-  readonly faults: readonly Fault[];
+  readonly faults: readonly Injection[];
 }
 
 /** Queries every running node and builds the cluster's report. */

@@ -5,7 +5,7 @@ import { UserError } from '../../base/user-error.ts';
 import { killsNodes } from '../../nemesis/constraints.ts';
 import { formatEffect } from '../../nemesis/effect-text.ts';
 import { formatFault } from '../../nemesis/fault-text.ts';
-import type { Fault, FaultReport } from '../../nemesis/fault.ts';
+import type { Injection, FaultReport } from '../../nemesis/fault.ts';
 import type { Capabilities } from '../../cluster/system.ts';
 import {
   parseNodeNames,
@@ -157,7 +157,7 @@ export function formatHealing(cluster: string, report: FaultReport): string {
 }
 
 /** Names the killed nodes, if there are any, and the command that restarts them. */
-function describeKills(cluster: string, faults: readonly Fault[]): string | undefined {
+function describeKills(cluster: string, faults: readonly Injection[]): string | undefined {
   const names = faults
     .flatMap(({ kind, nodes }) => (kind === 'kill' && nodes !== 'leader' ? nodes : []))
     .join(' ');

@@ -4,6 +4,7 @@ import type { FaultRecord } from '../../runner/run/faults/fault-record.ts';
 import type { Progress } from '../../runner/run/run-record.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { Tally } from '../../runner/run/load/tally.ts';
+import { ON_SCHEDULE } from '../../nemesis/timing.ts';
 
 export const PLAN = {
   format: 'hermes-plan/1',
@@ -22,6 +23,7 @@ export const PLAN = {
 
 const PARTITION: FaultRecord = {
   fault: {
+    ...ON_SCHEDULE,
     id: 1,
     kind: 'partition',
     shape: 'one',

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { NodeName } from '../../base/operation.ts';
-import type { Fault } from '../../nemesis/fault.ts';
+import type { Injection } from '../../nemesis/fault.ts';
 import type { ClockErrors } from './clock-errors.ts';
 import { ClockFaults } from './clock-faults.ts';
 
@@ -30,7 +30,7 @@ function createNode() {
     signal: new AbortController().signal,
   });
   const nodes: readonly NodeName[] = ['n1'];
-  const inject = (id: number, shape: string, params: Fault['params']): Promise<unknown> =>
+  const inject = (id: number, shape: string, params: Injection['params']): Promise<unknown> =>
     faults.inject({ id, kind: 'clock', shape, atNs: 0, forNs: 0, nodes, links: [], params });
   return { node, faults, inject };
 }

@@ -4,7 +4,7 @@
  * wrapper script executes.
  */
 import type { NodeName } from '../../base/operation.ts';
-import type { Fault } from '../../nemesis/fault.ts';
+import type { Injection } from '../../nemesis/fault.ts';
 import { KeyedMutex } from '../keyed-mutex.ts';
 import type { Counters } from '../../nemesis/fault-site.ts';
 import type { ClockErrors } from './clock-errors.ts';
@@ -24,7 +24,7 @@ const MAX_REFRESH_MS = 5_000;
 const REFRESH_COST_FACTOR = 5;
 
 /** A fault whose nodes have been resolved. */
-type ResolvedFault = Omit<Fault, 'nodes'> & { readonly nodes: readonly NodeName[] };
+type ResolvedFault = Omit<Injection, 'nodes'> & { readonly nodes: readonly NodeName[] };
 
 interface ActiveClockFault {
   readonly fault: ResolvedFault;

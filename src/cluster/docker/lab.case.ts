@@ -1,7 +1,7 @@
 /** Shared helpers for the tests of Docker clusters. */
 import { randomUUID } from 'node:crypto';
 import type { NodeName, Outcome } from '../../base/operation.ts';
-import type { Fault, FaultReport } from '../../nemesis/fault.ts';
+import type { Injection, FaultReport } from '../../nemesis/fault.ts';
 import type { System } from '../system.ts';
 import { replicaTarget } from '../../kv/target/replica.ts';
 import { dockerRuntime } from './docker-runtime.ts';
@@ -64,7 +64,7 @@ export async function serves(system: System, node: NodeName): Promise<boolean> {
 
 export function inject(
   system: System,
-  fault: Partial<Fault> & Pick<Fault, 'id' | 'kind'>,
+  fault: Partial<Injection> & Pick<Injection, 'id' | 'kind'>,
 ): Promise<FaultReport> {
   const nothing = { shape: 'one', atNs: 0, forNs: 0, nodes: [], links: [], params: {} };
   return new Promise((done) => system.inject({ ...nothing, ...fault }, done));

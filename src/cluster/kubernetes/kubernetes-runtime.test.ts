@@ -10,6 +10,7 @@ import { toConnection } from './kubectl.ts';
 import { observeMembers, predictMembers } from './members.ts';
 import { type ApiObject, type Container, listProbePorts, type Pod } from './objects.ts';
 import type { Survey } from './survey.ts';
+import { findRecoveryNs, findSequence } from '../../nemesis/timing-access.ts';
 
 const SERVER = { name: 'db', image: 'store:1', volumeMounts: [{ name: 'data' }] };
 const template = { spec: { containers: [SERVER] } } as const;
@@ -63,7 +64,7 @@ test('plans the allowed faults one after another, and lists the others', async (
   expect(new Set(faults.map(({ kind }) => kind))).toEqual(new Set(['pause', 'kill', 'delete']));
   expect(skipped).toEqual([{ kind: 'partition', reason: 'it is forbidden' }]);
   expect(
-    untilHealed && faults.every(({ sequence, recoveryNs }) => sequence === 0 && recoveryNs),
+    untilHealed && faults.every((fault) => findSequence(fault) === 0 && findRecoveryNs(fault)),
   ).toBe(true);
 });
 

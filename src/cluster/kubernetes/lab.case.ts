@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { onTestFinished } from 'vitest';
 import { start } from '../../cli/start.case.ts';
-import type { Fault } from '../../nemesis/fault.ts';
+import type { Injection } from '../../nemesis/fault.ts';
 import type { Results } from '../../runner/run/results/results.ts';
 import { createArchive } from '../docker/image/archive.ts';
 import type { TarEntry } from '../docker/image/tar-entry.ts';
@@ -120,7 +120,7 @@ export async function install(manifests: string): Promise<string> {
 }
 
 /** Writes a nemesis with fixed faults, which by default last for five minutes, and returns its path. */
-export function writeNemesis(dir: string, faults: readonly Partial<Fault>[]): string {
+export function writeNemesis(dir: string, faults: readonly Partial<Injection>[]): string {
   const defaults = {
     id: 0,
     shape: 'one',
@@ -149,7 +149,7 @@ export function signalHermes(state: string, signal: 'SIGSTOP' | 'SIGKILL'): void
 }
 
 /** These faults leave no member of `ETCD` ready, and each of them alone leaves one unready. */
-export const ETCD_OUTAGE: readonly Partial<Fault>[] = [
+export const ETCD_OUTAGE: readonly Partial<Injection>[] = [
   { kind: 'partition', links: ['etcd-1', 'etcd-2'].map((peer) => ['etcd-0', peer]) },
   { kind: 'pause', nodes: ['etcd-2'] },
 ];

@@ -46,7 +46,7 @@ test.runIf(hasNetns)('netns: a port that another process takes stops only its no
   });
   const node = findNode(system.infos ?? [], 'n1');
   const event = new Promise((resolve) => system.onEvent(resolve));
-  await inject(system, { id: 1, kind: 'kill', nodes: ['n1'], awaitsRestart: false });
+  await inject(system, { id: 1, kind: 'kill', nodes: ['n1'], healing: { awaitsRestart: false } });
   const other = (await tryListen(node.port)) as Server;
   await undo(system, 1);
   expect(await event).toMatchObject({ type: 'exit', log: [expect.stringContaining('EADDRINUSE')] });

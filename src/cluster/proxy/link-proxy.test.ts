@@ -1,7 +1,7 @@
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { FRAME_FORMAT, PROTOCOL_KIND } from '../wire/frames.ts';
-import type { Fault } from '../../nemesis/fault.ts';
+import type { Injection } from '../../nemesis/fault.ts';
 import { LinkProxy } from './link-proxy.ts';
 
 const PING = 3;
@@ -17,7 +17,12 @@ function frame(kind: number, payload: string): Buffer {
 
 const message = (text: string): Buffer => frame(PROTOCOL_KIND, text);
 
-function fault(kind: Fault['kind'], shape: string, links: Fault['links'], params = {}): Fault {
+function fault(
+  kind: Injection['kind'],
+  shape: string,
+  links: Injection['links'],
+  params = {},
+): Injection {
   return { id: 7, kind, shape, atNs: 0, forNs: 0, nodes: [], links, params };
 }
 

@@ -8,7 +8,7 @@
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import type { NodeName } from '../../base/operation.ts';
-import type { Fault, Link } from '../../nemesis/fault.ts';
+import type { Injection, Link } from '../../nemesis/fault.ts';
 import type { FrameFormat } from '../wire/frames.ts';
 import { Direction } from './direction.ts';
 import { onLink } from '../../nemesis/kinds.ts';
@@ -62,7 +62,7 @@ export class LinkProxy {
   }
 
   /** Applies a fault. Returns false if the proxy does not handle this kind. The id must not be active already. */
-  apply(fault: Fault): boolean {
+  apply(fault: Injection): boolean {
     const counters: Record<string, number> = {};
     let applied = false;
     for (const [from, to] of fault.links) {

@@ -5,7 +5,7 @@
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { random, type Random } from '../../base/random.ts';
-import type { Fault, Link } from '../../nemesis/fault.ts';
+import type { Injection, Link } from '../../nemesis/fault.ts';
 import { FRAME_FORMAT, PROTOCOL_KIND } from '../wire/frames.ts';
 import { LinkProxy } from './link-proxy.ts';
 
@@ -91,8 +91,8 @@ class Receiver {
 }
 
 /** Returns a random fault that the proxy supports, in one direction or both. */
-function anyFault(random: Random, id: number, kinds: readonly string[]): Fault {
-  const [kind, shape] = random.pick(kinds).split(':') as [Fault['kind'], string];
+function anyFault(random: Random, id: number, kinds: readonly string[]): Injection {
+  const [kind, shape] = random.pick(kinds).split(':') as [Injection['kind'], string];
   const links = random.pick<readonly Link[]>([[THERE], [BACK], [THERE, BACK]]);
   const params = {
     percent: random.between(5, 100),

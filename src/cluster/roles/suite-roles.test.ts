@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { cut } from '../../nemesis/draw.ts';
 import type { Fault } from '../../nemesis/fault.ts';
+import { ON_SCHEDULE } from '../../nemesis/timing.ts';
 import { withoutClients, withSuiteRoles } from './suite-roles.ts';
 import { applyExclusions } from '../../nemesis/exclusions.ts';
 
@@ -15,7 +16,7 @@ const roles = withSuiteRoles(
 );
 
 function createFault(kind: Fault['kind'], nodes: string[], links: Fault['links'] = []): Fault {
-  return { id: 1, kind, shape: 'one', atNs: 0, forNs: 1, nodes, links, params: {} };
+  return { ...ON_SCHEDULE, id: 1, kind, shape: 'one', atNs: 0, forNs: 1, nodes, links, params: {} };
 }
 
 test('only a label spares a service', () => {

@@ -1,6 +1,6 @@
 import { renameSync, writeFileSync } from 'node:fs';
 import { type FaultEngine, rejectionReport } from '../../nemesis/engine.ts';
-import { FAULT_KINDS, type Fault, type FaultReport } from '../../nemesis/fault.ts';
+import { FAULT_KINDS, type Injection, type FaultReport } from '../../nemesis/fault.ts';
 import { toPromise } from '../../nemesis/work.ts';
 import type { ManualFault } from '../system.ts';
 
@@ -18,7 +18,7 @@ export class ActiveFaults {
   readonly #engine: FaultEngine;
   readonly #file: string;
   readonly #stopping: AbortSignal;
-  readonly #active = new Map<number, { fault: Fault; run: object | undefined }>();
+  readonly #active = new Map<number, { fault: Injection; run: object | undefined }>();
   #nextManualId = FIRST_MANUAL_ID;
 
   /** @param file The file in which the list is persisted, so that it survives a crash of the supervisor. */
@@ -28,7 +28,7 @@ export class ActiveFaults {
     this.#stopping = stopping;
   }
 
-  get list(): readonly Fault[] {
+  get list(): readonly Injection[] {
     return [...this.#active.values()].map(({ fault }) => fault);
   }
 
@@ -100,8 +100,8 @@ export class ActiveFaults {
 }
 
 /** Validates a fault received over RPC. Throws if it is malformed. */
-function parseFault(value: unknown): Fault {
-  const { id, kind, nodes, links, params = {} } = (value ?? {}) as Partial<Fault>;
+function parseFault(value: unknown): Injection {
+  const { id, kind, nodes, links, params = {} } = (value ?? {}) as Partial<Injection>;
   const isValid =
     Number.isSafeInteger(id) &&
     FAULT_KINDS.some((each) => each === kind) &&
@@ -109,5 +109,5 @@ function parseFault(value: unknown): Fault {
     Array.isArray(links) &&
     links.every((link: unknown) => Array.isArray(link) && link.length === 2);
   if (!isValid) throw new Error('malformed fault');
-  return { ...(value as Fault), params };
+  return { ...(value as Injection), params };
 }

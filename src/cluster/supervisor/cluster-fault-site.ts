@@ -1,7 +1,7 @@
 /** Connects the fault engine to a real cluster. The target changes the membership, and the cluster does the rest. */
 import type { NodeName } from '../../base/operation.ts';
 import { sleep } from '../../base/timers.ts';
-import type { Fault } from '../../nemesis/fault.ts';
+import type { Injection } from '../../nemesis/fault.ts';
 import type { FaultSite, Members, Shutdown } from '../../nemesis/fault-site.ts';
 import { fromPromise } from '../../nemesis/work.ts';
 import type { Target } from '../target.ts';
@@ -43,7 +43,7 @@ export function createClusterFaultSite(context: FaultSiteContext): FaultSite {
     shutDown: (node) => fromPromise(() => shutDown(node, () => driver.signal(node, 'shutdown'))),
     start: (node) => fromPromise(() => cluster.restart(node)),
     links: {
-      inject: (fault) => fromPromise(() => linkFaults.inject(fault as Fault)),
+      inject: (fault) => fromPromise(() => linkFaults.inject(fault as Injection)),
       heal: (id) => fromPromise(() => linkFaults.heal(id)),
       reset: (links) => fromPromise(() => linkFaults.reset(links)),
     },
@@ -65,7 +65,7 @@ export function createClusterFaultSite(context: FaultSiteContext): FaultSite {
       awaitReplacement: (node) => fromPromise(async () => driver.awaitReplacement?.(node)),
     },
     programs: {
-      inject: (fault, nodes) => fromPromise(() => programs.inject(fault as Fault, nodes)),
+      inject: (fault, nodes) => fromPromise(() => programs.inject(fault as Injection, nodes)),
       heal: (id) => fromPromise(() => programs.heal(id)),
     },
   };

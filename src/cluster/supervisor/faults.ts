@@ -4,7 +4,7 @@
 import type { NodeName } from '../../base/operation.ts';
 import { random } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { Fault, FaultReport, Link } from '../../nemesis/fault.ts';
+import type { Injection, FaultReport, Link } from '../../nemesis/fault.ts';
 import { KINDS } from '../../nemesis/kinds.ts';
 import { parseNemesis } from '../../nemesis/nemesis.ts';
 import type { SupervisorClient } from './supervisor-client.ts';
@@ -13,7 +13,7 @@ import { resolveLeader } from '../resolve-leader.ts';
 import { nameOfSpec, restoreTarget } from '../target/restore-target.ts';
 
 /** Builds a fault that lasts until it is healed. The supervisor assigns its id. */
-export function manualFault(fields: Partial<Fault> & Pick<Fault, 'kind'>): Fault {
+export function manualFault(fields: Partial<Injection> & Pick<Injection, 'kind'>): Injection {
   return { id: 0, shape: '', atNs: 0, forNs: 0, nodes: [], links: [], params: {}, ...fields };
 }
 
@@ -37,7 +37,7 @@ export interface FaultRequest {
 }
 
 /** Generates a random fault as a schedule would, and then applies the user's nodes and parameters. */
-export function buildFault(request: FaultRequest, all: readonly NodeName[]): Fault {
+export function buildFault(request: FaultRequest, all: readonly NodeName[]): Injection {
   const choices = parseNemesis([request.text]);
   const [choice] = choices;
   if (choice === undefined || choices.length > 1 || request.text === 'all')
@@ -72,7 +72,7 @@ export function buildFault(request: FaultRequest, all: readonly NodeName[]): Fau
 /** Injects a fault. Throws a `UserError` with the reason if that fails. */
 export async function injectFault(
   supervisor: SupervisorClient,
-  requested: Fault,
+  requested: Injection,
 ): Promise<FaultReport> {
   const report = await supervisor.call('inject', {
     fault: await resolveFaultLeader(supervisor, requested),
@@ -84,8 +84,8 @@ export async function injectFault(
 /** Replaces `leader` in a fault with the current leader. Throws a `UserError` if the leader is unknown. */
 export async function resolveFaultLeader(
   supervisor: SupervisorClient,
-  fault: Fault,
-): Promise<Fault> {
+  fault: Injection,
+): Promise<Injection> {
   if (fault.nodes !== 'leader') return fault;
   const { target: spec, nodes } = await supervisor.call('describe', {});
   const target = await restoreTarget(spec);
@@ -100,7 +100,7 @@ export async function resolveFaultLeader(
 /** Heals all faults of one kind on a node and returns their reports. */
 export async function healNodeFaults(
   supervisor: SupervisorClient,
-  kind: Fault['kind'],
+  kind: Injection['kind'],
   node: NodeName,
 ): Promise<readonly FaultReport[]> {
   const { faults } = await supervisor.call('describe', {});

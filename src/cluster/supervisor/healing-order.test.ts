@@ -6,7 +6,7 @@ import { cases, TEST_SEED } from '../../base/cases.case.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { sleep } from '../../base/timers.ts';
 import { buildFault } from '../../nemesis/fault-site.case.ts';
-import type { Fault } from '../../nemesis/fault.ts';
+import type { Injection } from '../../nemesis/fault.ts';
 import { toPromise } from '../../nemesis/work.ts';
 import type { Driver, Signal } from '../driver.ts';
 import type { ProgramFaults as Hooks, Target } from '../target.ts';
@@ -20,7 +20,7 @@ import type { SupervisorConfig } from './supervisor-config.ts';
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-const diskFull = (id: number): Fault => buildFault(id, { kind: 'disk', shape: 'full' });
+const diskFull = (id: number): Injection => buildFault(id, { kind: 'disk', shape: 'full' });
 
 function createProgramFaults(faults: Hooks, down = new Set<NodeName>()): ProgramFaults {
   return new ProgramFaults({

@@ -1,6 +1,6 @@
 /** Tests whether the kernel, the link proxy or neither implements each link fault. */
 import { describe, expect, test } from 'vitest';
-import type { Fault } from '../../nemesis/fault.ts';
+import type { Injection } from '../../nemesis/fault.ts';
 import { LinkFaults } from './link-faults.ts';
 import type { Links } from '../driver.ts';
 import type { NodePackets } from '../netns/node-packets.ts';
@@ -12,9 +12,9 @@ const NO = 'the kernel has no sch_netem';
 
 function link(
   shape: string,
-  params: Fault['params'] = {},
-  links: Fault['links'] = [['n1', 'n2']],
-): Fault {
+  params: Injection['params'] = {},
+  links: Injection['links'] = [['n1', 'n2']],
+): Injection {
   return { id: 1, kind: 'link', shape, atNs: 0, forNs: 0, nodes: [], links, params };
 }
 
@@ -33,7 +33,7 @@ function fakePackets(can: readonly LinkShape[], counters: Record<string, number>
 function fakeProxy() {
   const applied: string[] = [];
   const proxy = {
-    apply: async (fault: Fault) => {
+    apply: async (fault: Injection) => {
       applied.push(fault.shape);
       return fault.shape === 'delay' || fault.shape === 'rate';
     },
@@ -68,7 +68,7 @@ describe('a link fault', () => {
     expect(calls).toEqual([]);
   });
 
-  test.each<[string, Fault, boolean, RegExp]>([
+  test.each<[string, Injection, boolean, RegExp]>([
     ['a shape that needs packets', link('corrupt'), true, /no sch_netem/],
     ['without a proxy', link('delay'), false, /no sch_netem, and the link proxy is disabled/],
     ['no such shape', link('bend'), true, /does not support "link:bend"/],

@@ -1,5 +1,5 @@
 /** Injects faults on the links between real nodes, either on packets in the kernel or on frames in the link proxy. */
-import type { Fault, Link } from '../../nemesis/fault.ts';
+import type { Injection, Link } from '../../nemesis/fault.ts';
 import { listIsolated } from '../../nemesis/groups.ts';
 import { onLink } from '../../nemesis/kinds.ts';
 import type { PacketEffect } from '../../nemesis/link-effects.ts';
@@ -35,7 +35,7 @@ export class LinkFaults {
   }
 
   /** Applies a fault to packets if the kernel supports it, and to frames otherwise. Rejects if neither is possible. */
-  async inject(fault: Fault): Promise<void> {
+  async inject(fault: Injection): Promise<void> {
     const { id, kind, shape, links } = fault;
     const effects = links.flatMap(([from, to]) => onLink(fault, from, to) ?? []);
     const [effect] = effects;
@@ -60,7 +60,7 @@ export class LinkFaults {
 
   /** Delays a link until the cluster stops. Faults add to this delay. */
   async delayPermanently(link: Link, delayMs: number): Promise<void> {
-    const fault: Fault = {
+    const fault: Injection = {
       id: --this.#lastPermanentId,
       kind: 'link',
       shape: 'delay',
@@ -100,7 +100,7 @@ export class LinkFaults {
     return support === true ? undefined : support;
   }
 
-  async #applyToPackets(fault: Fault, effect: PacketEffect): Promise<Undo> {
+  async #applyToPackets(fault: Injection, effect: PacketEffect): Promise<Undo> {
     const { id, links } = fault;
     const packets = this.#packets as NodePackets;
     await packets.apply(id, links, effect, listIsolated(fault));

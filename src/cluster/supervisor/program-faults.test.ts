@@ -1,7 +1,7 @@
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { NodeName } from '../../base/operation.ts';
 import { waitUntil } from '../../base/timers.ts';
-import type { Fault } from '../../nemesis/fault.ts';
+import type { Injection } from '../../nemesis/fault.ts';
 import type { NodeInfo } from '../target/node-info.ts';
 import type { Target } from '../target.ts';
 import { ProgramFaults } from './program-faults.ts';
@@ -20,7 +20,7 @@ const info = (name: NodeName): NodeInfo => ({
 function injectFault(
   program: ProgramFaults,
   id: number,
-  kind: Fault['kind'],
+  kind: Injection['kind'],
   ...nodes: readonly NodeName[]
 ): Promise<Readonly<Record<string, number>>> {
   const shape = kind === 'clock' ? 'bump' : 'full';
@@ -37,7 +37,8 @@ function lab() {
   const kept = new Set<NodeName>();
   const log: string[] = [];
   const createHook =
-    (word: string, counters: Record<string, number>) => async (node: NodeInfo, fault: Fault) => {
+    (word: string, counters: Record<string, number>) =>
+    async (node: NodeInfo, fault: Injection) => {
       if (down.has(node.name) || unresponsive.has(node.name))
         throw Object.assign(new Error('connect'), { code: 'ECONNREFUSED' });
       log.push(`${word} ${fault.id} ${node.name}`);

@@ -5,7 +5,7 @@
  */
 import type { NodeName } from '../../base/operation.ts';
 import { abortAfter, sleep, waitUntil } from '../../base/timers.ts';
-import type { Fault } from '../../nemesis/fault.ts';
+import type { Injection } from '../../nemesis/fault.ts';
 import { getShapeSpec } from '../../nemesis/kinds.ts';
 import type { NodeInfo } from '../target/node-info.ts';
 import type { ProgramFaults as TargetFaults, Target } from '../target.ts';
@@ -39,7 +39,7 @@ export const LATE_REQUEST_MS = 1_000;
 type Counts = Record<string, number>;
 
 interface ActiveProgramFault {
-  readonly fault: Fault;
+  readonly fault: Injection;
   readonly nodes: readonly NodeName[];
   readonly counters: Counts;
   /** The nodes that exited because of the fault. */
@@ -70,7 +70,7 @@ export class ProgramFaults {
   }
 
   /** Injects a fault and returns its counters. Rejects if the target has no injection points or rejects this fault. */
-  async inject(requested: Fault, nodes: readonly NodeName[]): Promise<Counts> {
+  async inject(requested: Injection, nodes: readonly NodeName[]): Promise<Counts> {
     const fault = { ...requested, nodes };
     if (fault.kind === 'clock' && isThirdParty(await this.#context.target()))
       return this.#clocks.inject(fault);

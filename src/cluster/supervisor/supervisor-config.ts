@@ -2,7 +2,7 @@
 import type { SecretLists } from '../../base/secrets.ts';
 import type { NodeName } from '../../base/operation.ts';
 import type { DiskRequest, DiskResult } from '../../nemesis/disk-requests.ts';
-import type { Fault, FaultReport } from '../../nemesis/fault.ts';
+import type { Injection, FaultReport } from '../../nemesis/fault.ts';
 import type { Capabilities } from '../system.ts';
 import type { NodeInfo } from '../target/node-info.ts';
 import type { RuntimeOptions } from '../runtime.ts';
@@ -76,7 +76,7 @@ export interface ClusterDescription extends Pick<
   readonly left: readonly NodeName[];
   /** The nodes that a fault is adding or removing. */
   readonly absent: readonly NodeName[];
-  readonly faults: readonly Fault[];
+  readonly faults: readonly Injection[];
 }
 
 export interface MemberDescription extends NodeInfo, Pick<Placement, 'addresses' | 'machine'> {
@@ -133,7 +133,7 @@ export interface ControlCalls {
   /** Removes the files of a member that is down. */
   erase: { args: { node: NodeName }; result: void };
   /** Injects a fault. If its id is 0, the supervisor assigns one and returns it in the report. */
-  inject: { args: { fault: Fault }; result: FaultReport };
+  inject: { args: { fault: Injection }; result: FaultReport };
   undo: { args: { id: number }; result: FaultReport };
   /** Fails unless the runtime reports the members as ready again within this time. */
   awaitReadiness: { args: { ms: number }; result: void };

@@ -6,7 +6,7 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { afterAll, afterEach, describe, expect, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
-import type { Fault } from '../../nemesis/fault.ts';
+import type { Injection } from '../../nemesis/fault.ts';
 import type { Target } from '../target.ts';
 import type { Program } from '../target/program.ts';
 import { replicaTarget } from '../../kv/target/replica.ts';
@@ -151,8 +151,8 @@ describe('supervisor', () => {
   test('persists a fault before injecting it and removes the record on heal', async () => {
     const system = await open('faults');
     const file = FILES.faults(clusterDir('faults'));
-    const written = (): Fault[] => JSON.parse(readFileSync(file, 'utf8')) as Fault[];
-    const fault: Fault = {
+    const written = (): Injection[] => JSON.parse(readFileSync(file, 'utf8')) as Injection[];
+    const fault: Injection = {
       id: 3,
       kind: 'partition',
       shape: 'one-way',
@@ -188,7 +188,7 @@ describe('supervisor', () => {
     expect(guest.capabilities).toEqual(system.capabilities);
     expect(guest.startupMs).toBeGreaterThan(0);
     expect(guest.startupMs).toBe(system.startupMs);
-    const fault: Fault = {
+    const fault: Injection = {
       id: 5,
       kind: 'pause',
       shape: 'one',

@@ -9,6 +9,7 @@ import { GuestError } from './guest.ts';
 import { findQemu } from './host-programs.ts';
 import { type GuestRun, runGuest } from './run-guest.ts';
 import { readSnapshot, snapshotCache, snapshotName } from './snapshot-cache.ts';
+import { migratePlan } from '../../runner/run/results/migrate.ts';
 import { ensureSnapshot, planSnapshot, type StartOptions } from './take-snapshot.ts';
 
 export interface ReplayOptions
@@ -94,7 +95,7 @@ async function locateSnapshot(
   const places = [runDir, join(runDir, 'shrunk'), dirname(runDir), snapshotCache()];
   for (const dir of places.map((parent) => join(parent, snapshotName(snapshot))))
     if (isSame(await readSnapshot(dir))) return dir;
-  const recipe = await planSnapshot(message.plan, await options.restoreSetup());
+  const recipe = await planSnapshot(migratePlan(message.plan), await options.restoreSetup());
   const fix =
     'Export the run with hermes serve on the machine that still has the snapshot, or run its hermes fuzz command again.';
   if (snapshotName(recipe.inputs) !== snapshotName(snapshot))

@@ -8,6 +8,7 @@ import type { Random } from '../../base/random.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { cut } from '../../nemesis/draw.ts';
 import { type Fault, isLongOutage } from '../../nemesis/fault.ts';
+import { ON_SCHEDULE } from '../../nemesis/timing.ts';
 import { listAimedGroups, listNodes, type NodeGroups } from '../../nemesis/groups.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { FaultResult } from '../../runner/run/results/results.ts';
@@ -34,7 +35,6 @@ const LONG_PAUSE_MS = 10_000;
 const DOWN_MS = 500;
 /** This outlasts the default timeouts and retries of most clients. */
 export const OUTAGE_MS = 10_000;
-export const OUTAGE_PARAMS = { outage: 1 };
 /** Only a pause that catches an instance inside its critical section exposes anything, so pauses are repeated. */
 const PAUSE_ROUNDS = 6;
 const MAX_ISOLATED = 3;
@@ -129,7 +129,7 @@ function listOutages(layout: NodeGroups, ms: number): Step[] {
   const { persistent = [], relayed = [] } = layout;
   return listDependencies(layout).flatMap((group) => {
     const node = group[0] as NodeName;
-    const restart = { ...createStep('restart', node, ms), params: OUTAGE_PARAMS };
+    const restart: Step = { ...createStep('restart', node, ms), end: { type: 'outage' } };
     if (group.length === 1 && persistent.includes(node)) return restart;
     if (!group.some((member) => relayed.includes(member))) return [];
     return { ...restart, kind: 'disconnect', shape: 'relay', nodes: group };
@@ -141,5 +141,13 @@ function pause(node: NodeName, ms: number): Step {
 }
 
 function createStep(kind: Fault['kind'], node: NodeName, ms: number): Step {
-  return { kind, shape: 'one', nodes: [node], links: [], params: {}, forNs: Math.round(ms * 1e6) };
+  return {
+    ...ON_SCHEDULE,
+    kind,
+    shape: 'one',
+    nodes: [node],
+    links: [],
+    params: {},
+    forNs: Math.round(ms * 1e6),
+  };
 }

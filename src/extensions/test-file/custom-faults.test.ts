@@ -3,6 +3,9 @@ import { buildFault } from '../../nemesis/fault-site.case.ts';
 import type { Injector } from '../../runner/run/run-extension.ts';
 import { CustomFaults, type FaultEnvironment } from './custom-faults.ts';
 import type { CustomFault, FaultContext } from './test.ts';
+import { ON_SCHEDULE } from '../../nemesis/timing.ts';
+
+const SLOW = { ...ON_SCHEDULE, ...buildFault(1, { kind: 'custom', shape: 'slow' }) };
 
 test('healing waits for a start in progress, and rejects a kill that follows it', async () => {
   const calls: string[] = [];
@@ -22,7 +25,7 @@ test('healing waits for a start in progress, and rejects a kill that follows it'
     clients: { test: { faults: [definition] }, nodes: [], openUser: async () => user },
     services: ['db'],
   } as unknown as FaultEnvironment);
-  faults.wrap({} as Injector).inject(buildFault(1, { kind: 'custom', shape: 'slow' }), () => {});
+  faults.wrap({} as Injector).inject(SLOW, () => {});
   const context = await started.promise;
   const healed = faults.undoAll();
   finished.resolve('started');
@@ -41,9 +44,7 @@ test('the end of a run waits for a healing that is in progress', async () => {
     services: [],
   } as unknown as FaultEnvironment);
   const injector = faults.wrap({} as Injector);
-  await new Promise((done) =>
-    injector.inject(buildFault(1, { kind: 'custom', shape: 'slow' }), done),
-  );
+  await new Promise((done) => injector.inject(SLOW, done));
   injector.undo(1, () => {});
   const healed = faults.undoAll();
   expect(await Promise.race([healed, new Promise((done) => setImmediate(done, 'waiting'))])).toBe(

@@ -1,9 +1,17 @@
 import { expect, test } from 'vitest';
 import type { Fault } from '../../nemesis/fault.ts';
+import { ON_SCHEDULE } from '../../nemesis/timing.ts';
 import { describeDisturbance, Disturbances, EXIT_GRACE_MS } from './disturbances.ts';
 
 const APPLICATION = ['api', 'billing', 'worker'];
-const KILL = { kind: 'kill', shape: 'one', nodes: ['db'], links: [], params: {} } as const;
+const KILL = {
+  ...ON_SCHEDULE,
+  kind: 'kill',
+  shape: 'one',
+  nodes: ['db'],
+  links: [],
+  params: {},
+} as const;
 
 test.each<[Partial<Fault>, string[]]>([
   [{ nodes: ['db'] }, APPLICATION],

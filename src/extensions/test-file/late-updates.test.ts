@@ -2,9 +2,11 @@ import { expect, test } from 'vitest';
 import type { Value } from '../../base/operation.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Fault } from '../../nemesis/fault.ts';
+import { ON_SCHEDULE } from '../../nemesis/timing.ts';
 import { LateUpdates } from './late-updates.ts';
 
 const PAUSE = {
+  ...ON_SCHEDULE,
   id: 1,
   kind: 'pause',
   shape: 'one',

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { OutageCheck } from './outage-check.ts';
+import { ON_SCHEDULE } from '../../nemesis/timing.ts';
 
 test.each([
   ['is injected once the calls have completed', false, 'injected'],
@@ -32,7 +33,14 @@ test('the keys are checked as soon as each action has succeeded after the outage
     for (const type of ['invoke', 'ok']) check.take({ type, f } as never);
   };
   for (const action of ['order', 'refund']) call(action);
-  const fault = { kind: 'restart', nodes: ['db'], links: [], params: {}, forNs: 10e9 };
+  const fault = {
+    ...ON_SCHEDULE,
+    kind: 'restart',
+    nodes: ['db'],
+    links: [],
+    params: {},
+    forNs: 10e9,
+  };
   const confirmed = check.confirm(fault as never);
   call('order');
   await sleep(100);

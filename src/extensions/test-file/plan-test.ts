@@ -1,5 +1,5 @@
 /** Plans what is particular to a test file: its load and its faults. */
-import { type Fault, isRelayOutage } from '../../nemesis/fault.ts';
+import { type Fault, isRelayOutage, withHealing } from '../../nemesis/fault.ts';
 import { KINDS } from '../../nemesis/kinds.ts';
 import { splitNemesis } from '../../nemesis/nemesis.ts';
 import type { DrawnFaults, FaultPlanning, PlanHooks } from '../../runner/plan/plan-context.ts';
@@ -7,7 +7,7 @@ import { planNemesis } from '../../runner/plan/plan-nemesis.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { requireDuration } from './define-test.ts';
-import { openingMs, planTestFaults, RECOVERY_NS } from './test-faults.ts';
+import { openingMs, planTestFaults, AFTER_RECOVERY } from './test-faults.ts';
 import type { Test } from './test.ts';
 
 /** Actions may queue work for slow workers, so the load is moderate. A run without faults is short, and so gets more. */
@@ -61,7 +61,7 @@ function amendPlan(test: Test, { outlastMs, outageLimitMs: _, ...plan }: Plan): 
 function amendFault(fault: Fault): Fault {
   if (fault.kind === 'disconnect' && fault.shape !== 'clients' && !isRelayOutage(fault))
     return { ...fault, params: { ...fault.params, withClients: 1 } };
-  return restartsNodes(fault) ? { ...fault, awaitsServices: true } : fault;
+  return restartsNodes(fault) ? withHealing(fault, { awaitsServices: true }) : fault;
 }
 
 function restartsNodes({ kind, shape }: Fault): boolean {
@@ -70,16 +70,16 @@ function restartsNodes({ kind, shape }: Fault): boolean {
 
 /** Makes each fault wait until the system has recovered from the previous one, unless the schedule times them itself. */
 function awaitRecoveries(faults: readonly Fault[], isApplication: boolean): readonly Fault[] {
-  const isTimed = faults.some(({ sequence }) => sequence !== undefined);
+  const isTimed = faults.some(({ due }) => due.type !== 'time');
   if (isTimed || !(isApplication || faults.some(restartsNodes))) return faults;
-  const check = isApplication && { checksRecovery: true };
   let delayNs = 0;
   let endNs = 0;
   return faults.map((fault) => {
     const gapNs = endNs > 0 && fault.kind === 'power' ? WRITE_NS : 0;
     delayNs = Math.max(delayNs, endNs + gapNs - fault.atNs);
     endNs = fault.atNs + delayNs + fault.forNs;
-    return { ...fault, atNs: fault.atNs + delayNs, sequence: 0, recoveryNs: RECOVERY_NS, ...check };
+    const delayed = { ...fault, atNs: fault.atNs + delayNs, due: AFTER_RECOVERY };
+    return isApplication ? withHealing(delayed, { checksRecovery: true }) : delayed;
   });
 }
 

@@ -15,7 +15,7 @@ function create(outcomes: (string | Promise<string>)[], preflight = true, addres
   const run = {
     plan: {
       ops: 0,
-      faults: [{ checksRecovery: true }],
+      faults: [{ healing: { checksRecovery: true } }],
       clients: { preflight },
       final: { timeoutMs: 1000 },
     },

@@ -90,7 +90,7 @@ export class RecoveryCheck {
     this.#awaitsFirstCalls =
       run.plan.clients.preflight !== true &&
       probe.addressed > 1 &&
-      run.plan.faults.some(({ checksRecovery }) => checksRecovery);
+      run.plan.faults.some(({ healing }) => healing?.checksRecovery);
   }
 
   get evidence(): Evidence[] {

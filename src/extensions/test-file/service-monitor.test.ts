@@ -2,6 +2,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { type ExitEvent, assessExit } from '../../cluster/exits/assess-exit.ts';
 import type { SystemEvent } from '../../cluster/system.ts';
 import type { Fault } from '../../nemesis/fault.ts';
+import { ON_SCHEDULE } from '../../nemesis/timing.ts';
 import { Disturbances } from './disturbances.ts';
 import { ServiceMonitor } from './service-monitor.ts';
 
@@ -47,7 +48,10 @@ function monitorModel(mayExit: string[] = []) {
   monitor.start();
   const injectForMinute = async (fault: Partial<Fault>, effect: () => void): Promise<void> => {
     await new Promise((done) =>
-      monitor.inject({ id: 1, nodes: [], links: [], params: {}, ...fault } as Fault, done),
+      monitor.inject(
+        { ...ON_SCHEDULE, id: 1, nodes: [], links: [], params: {}, ...fault } as Fault,
+        done,
+      ),
     );
     effect();
     await vi.advanceTimersByTimeAsync(60_000);
@@ -78,7 +82,7 @@ test.each([
 test.each([true, false])('a restarted service must listen at the end (%s)', async (isMet) => {
   const { api, monitor, injectForMinute } = monitorModel();
   await injectForMinute(
-    { kind: 'kill', nodes: ['api'], awaitsRestart: false },
+    { kind: 'kill', nodes: ['api'], healing: { awaitsRestart: false } },
     () => (api.isClosed = true),
   );
   setTimeout(() => (api.isClosed = !isMet), 5000);

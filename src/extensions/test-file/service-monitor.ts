@@ -9,6 +9,7 @@ import { waitUntil } from '../../base/timers.ts';
 import type { Exit, ExitEvent } from '../../cluster/exits/assess-exit.ts';
 import type { SystemEvent } from '../../cluster/system.ts';
 import type { Fault, FaultReport } from '../../nemesis/fault.ts';
+import { ON_SCHEDULE } from '../../nemesis/timing.ts';
 import type { Evidence, Obligation } from '../../runner/requirements/requirement.ts';
 import type { Injector } from '../../runner/run/run-extension.ts';
 import { describeDisturbance, type Disturbances, EXIT_GRACE_MS } from './disturbances.ts';
@@ -103,7 +104,7 @@ export class ServiceMonitor implements Injector {
     if (this.#omitted.has(id)) return done(reportOmission(id));
     this.#options.injector.undo(id, (report) => {
       const active = this.#faults.get(id);
-      if (active?.fault.awaitsRestart === false || report.error !== undefined)
+      if (active?.fault.healing?.awaitsRestart === false || report.error !== undefined)
         for (const node of report.nodes) this.#starting.add(node);
       this.#end(id);
       done(report);
@@ -160,6 +161,7 @@ export class ServiceMonitor implements Injector {
   async restart(service: NodeName, whileDown?: () => void): Promise<boolean> {
     const id = this.#nextId++;
     const fault: Fault = {
+      ...ON_SCHEDULE,
       id,
       kind: 'kill',
       shape: 'one',

@@ -10,12 +10,14 @@ import {
   isRelayOutage,
   numberFaults,
   type Schedule,
+  withHealing,
 } from '../../nemesis/fault.ts';
+import { type Due, ON_SCHEDULE } from '../../nemesis/timing.ts';
 import { listNodes, type NodeGroups } from '../../nemesis/groups.ts';
 import { requireName } from '../../runner/setup/module-members.ts';
 import { matchNodes } from '../../cluster/roles/scope.ts';
 import type { Capabilities } from '../../cluster/system.ts';
-import { listApplicationSteps, OUTAGE_MS, OUTAGE_PARAMS, type Step } from './application-faults.ts';
+import { listApplicationSteps, OUTAGE_MS, type Step } from './application-faults.ts';
 import { requireDuration } from './define-test.ts';
 import { hasOwnChecks } from './test-workload.ts';
 import type { BuiltInFault, Test } from './test.ts';
@@ -45,6 +47,7 @@ const OPENING_MS = 2500;
 const GAP_MS = 700;
 /** How long the next fault waits for the clients to be served again. */
 export const RECOVERY_NS = 15e9;
+export const AFTER_RECOVERY: Due = { type: 'after', sequence: 0, recoveryNs: RECOVERY_NS };
 const DEFAULT_FAULT_MS = 3000;
 /** A test's own faults are repeated for this long, because a single one rarely hits the moment that matters. */
 const LISTED_FAULTS_MS = 30_000;
@@ -167,14 +170,10 @@ function toSequence(steps: readonly Step[], firstTurn: number, options: TestFaul
   const { durationMs = Infinity, intervalMs, mayStretch } = options;
   let atNs = openingMs(durationMs) * 1e6;
   const faults = steps.map(({ gapMs = GAP_MS, ...step }): Fault => {
-    const fault = {
-      ...step,
-      id: 0,
-      atNs,
-      sequence: 0,
-      recoveryNs: RECOVERY_NS,
-      checksRecovery: true,
-    };
+    const fault = withHealing(
+      { ...step, id: 0, atNs, due: AFTER_RECOVERY },
+      { checksRecovery: true },
+    );
     atNs += step.forNs + (intervalMs ?? gapMs) * 1e6;
     return fault;
   });
@@ -200,10 +199,12 @@ function toSteps(
     const step = { ...aim(entry, turn, random, options), forNs };
     // The repetitions begin under load.
     const isOutage = turn === 0 && isLongRestart(step, options);
-    return [isOutage ? { ...step, params: OUTAGE_PARAMS } : step];
+    return [isOutage ? { ...step, end: { type: 'outage' } } : step];
   }
   const params = { seed: source.next() };
-  return [{ kind: 'custom', shape: entry.name, nodes: [], links: [], params, forNs }];
+  return [
+    { ...ON_SCHEDULE, kind: 'custom', shape: entry.name, nodes: [], links: [], params, forNs },
+  ];
 }
 
 function isLongRestart({ kind, nodes, forNs }: Step, { services }: TestFaultOptions): boolean {
@@ -227,7 +228,7 @@ function aim(
       `Remove it from "faults"${services === undefined ? ', or let hermes start the system' : ''}.`,
     );
   const all = services === undefined ? nodes : listNodes(services);
-  const common = { kind, links: [], params: {} };
+  const common = { ...ON_SCHEDULE, kind, links: [], params: {} };
   if (pattern === 'leader' && !all.includes(pattern))
     return { ...common, shape: 'leader', nodes: 'leader' };
   const matches = random.split('order').shuffle(matchNodes(call, pattern, all));

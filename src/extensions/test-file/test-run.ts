@@ -238,7 +238,7 @@ export class TestRun implements RunExtension {
         if (fault === undefined) return done(reportOmission(id));
         this.#lateUpdates.end(fault, this.#run?.nowNs() ?? 0);
         monitored.undo(id, (report) => {
-          if (fault.checksRecovery === true && report.left !== true)
+          if (fault.healing?.checksRecovery === true && report.left !== true)
             this.#awaitRecovery({ ...fault, nodes: report.nodes });
           done(report);
         });

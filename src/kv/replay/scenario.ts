@@ -8,6 +8,7 @@ import { nodeName } from '../../base/node-name.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { PlannedOperation } from '../../runner/clients/pacers.ts';
 import type { Fault } from '../../nemesis/fault.ts';
+import { ON_SCHEDULE } from '../../nemesis/timing.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { decodeText } from '../../base/decode-text.ts';
 import { makePlan } from '../../runner/plan/make-plan.ts';
@@ -110,7 +111,7 @@ function buildScenario(steps: readonly ScenarioStep[]): Scenario {
 
 function killFault(id: number, node: number, atNs: number, toNs: number): Fault {
   const scope = { nodes: [nodeName(node)], links: [], params: {} };
-  return { id, kind: 'kill', shape: 'one', atNs, forNs: toNs - atNs, ...scope };
+  return { ...ON_SCHEDULE, id, kind: 'kill', shape: 'one', atNs, forNs: toNs - atNs, ...scope };
 }
 
 /** Builds the test plan that executes exactly the steps of a scenario file. */

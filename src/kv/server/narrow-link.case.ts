@@ -2,7 +2,7 @@
 import { LinkProxy } from '../../cluster/proxy/link-proxy.ts';
 import { FRAME_FORMAT } from '../../cluster/wire/frames.ts';
 import { connect } from 'node:net';
-import type { Fault, Link } from '../../nemesis/fault.ts';
+import type { Injection, Link } from '../../nemesis/fault.ts';
 import {
   Connection,
   type TestCluster,
@@ -63,7 +63,7 @@ export async function writeOverNarrowLinks(load: NarrowLoad): Promise<NarrowResu
   }
 }
 
-const RATE_LIMIT: Fault = {
+const RATE_LIMIT: Injection = {
   id: 1,
   kind: 'link',
   shape: 'rate',

@@ -4,7 +4,7 @@ import type { NodeId, NodeName, Op, Outcome } from '../../base/operation.ts';
 import { random } from '../../base/random.ts';
 import { checkHistory } from '../../checkers/check.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import type { Fault } from '../../nemesis/fault.ts';
+import type { Injection } from '../../nemesis/fault.ts';
 import type { Protocol } from '../protocols/protocol.ts';
 import type { MachineStatus } from '../protocols/status.ts';
 import { AvailabilityProbe, type ProbeOptions } from './availability-probe.case.ts';
@@ -24,10 +24,10 @@ const SETTLE_MS = 2000;
 const RESTART_MS = 100;
 
 /** A fault whose times count from the moment when all nodes serve. Without `untilMs`, it never heals. */
-export interface TimedFault extends Pick<Fault, 'kind' | 'shape'> {
-  readonly nodes?: Fault['nodes'];
-  readonly links?: Fault['links'];
-  readonly params?: Fault['params'];
+export interface TimedFault extends Pick<Injection, 'kind' | 'shape'> {
+  readonly nodes?: Injection['nodes'];
+  readonly links?: Injection['links'];
+  readonly params?: Injection['params'];
   readonly fromMs: number;
   readonly untilMs?: number;
   /** Turns a kill into a crash loop: the node restarts at once, and dies this long after it has entered a view. */

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
-import type { Fault } from '../../nemesis/fault.ts';
+import type { Injection } from '../../nemesis/fault.ts';
 import { FaultyNetwork, type FaultyNetworkOptions } from './faulty-network.ts';
 
 test('a link with a limited rate drops the messages that would wait over a second', () => {
@@ -13,7 +13,7 @@ test('a link with a limited rate drops the messages that would wait over a secon
   };
   const network = new FaultyNetwork(options as unknown as FaultyNetworkOptions);
   const fault = { id: 1, kind: 'link', shape: 'rate', links: [['n1', 'n2']], params: { kbit: 80 } };
-  network.apply(fault as unknown as Fault);
+  network.apply(fault as unknown as Injection);
   const arrivals = Array.from({ length: 100 }, () => network.arrival(0, 1, 0, {}));
   // Each message takes 100 ms.
   const tenths = arrivals.flatMap((us) => (us === undefined ? [] : Math.round(us / 100_000)));

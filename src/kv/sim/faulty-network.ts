@@ -9,7 +9,7 @@
 import { MAX_NODES, nodeId, nodeName } from '../../base/node-name.ts';
 import type { NodeId, NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
-import type { Fault, Link } from '../../nemesis/fault.ts';
+import type { Injection, Link } from '../../nemesis/fault.ts';
 import { sampleDelayMs } from '../../nemesis/distribution.ts';
 import { onLink } from '../../nemesis/kinds.ts';
 import {
@@ -41,7 +41,7 @@ interface ActivePackets extends ActiveEffect<PacketEffect> {
 }
 
 interface ActiveFrames extends ActiveEffect {
-  readonly messageTypes: Fault['messageTypes'];
+  readonly messageTypes: Injection['messageTypes'];
   /** For a fault with `byType`, whether it affects each type that it has seen on this link. */
   readonly byType: Map<string, boolean> | undefined;
 }
@@ -119,7 +119,7 @@ export class FaultyNetwork implements NetworkModel {
   }
 
   /** Applies a fault. Returns false if it is not a link or message fault. */
-  apply(fault: Fault): boolean {
+  apply(fault: Injection): boolean {
     const counters: Record<string, number> = {};
     const { messageTypes, params } = fault;
     let hasAffectedLink = false;

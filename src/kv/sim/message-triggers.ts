@@ -1,7 +1,7 @@
 /** Tells the faults that wait for a protocol message when one is delivered. */
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeName } from '../../base/operation.ts';
-import type { MessageTrigger } from '../../nemesis/fault.ts';
+import type { MessageTrigger } from '../../nemesis/timing.ts';
 import { getMessageType } from './network.ts';
 import type { Envelope } from './watcher.ts';
 

@@ -10,12 +10,8 @@ import { random, type Random } from '../../base/random.ts';
 import { fromKeys } from '../../base/from-keys.ts';
 import { decodeValue, encodeKey, type ValueEncoding } from '../codec/translate.ts';
 import { FaultEngine, rejectionReport } from '../../nemesis/engine.ts';
-import {
-  FAULT_KINDS,
-  type Fault,
-  type FaultReport,
-  type MessageTrigger,
-} from '../../nemesis/fault.ts';
+import { FAULT_KINDS, type FaultReport, type Injection } from '../../nemesis/fault.ts';
+import type { MessageTrigger } from '../../nemesis/timing.ts';
 import { runWork } from '../../nemesis/work.ts';
 import type { TraceEvent } from '../../base/trace-event.ts';
 import type { Requirement } from '../../nemesis/kind.ts';
@@ -277,7 +273,7 @@ export class SimSystem implements System {
     return session;
   }
 
-  inject(fault: Fault, done: (report: FaultReport) => void): void {
+  inject(fault: Injection, done: (report: FaultReport) => void): void {
     const support = this.capabilities[fault.kind];
     // A power loss would kill its nodes before it finds that they have no files.
     if (support !== true) this.#defer(() => done(rejectionReport(fault, support)));

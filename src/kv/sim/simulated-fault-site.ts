@@ -1,7 +1,7 @@
 /** The fault engine's interface to a simulated cluster. */
 import { nodeId } from '../../base/node-name.ts';
 import type { NodeId, NodeName, NodeStatus } from '../../base/operation.ts';
-import type { Fault } from '../../nemesis/fault.ts';
+import type { Injection } from '../../nemesis/fault.ts';
 import { getShapeSpec } from '../../nemesis/kinds.ts';
 import type {
   Counters,
@@ -77,8 +77,8 @@ function createLinks(network: FaultyNetwork): LinkInjector {
   return {
     inject: (fault) =>
       fromSync(() => {
-        const { kind, shape, links } = fault as Fault;
-        if (!network.apply(fault as Fault) && links.length > 0)
+        const { kind, shape, links } = fault as Injection;
+        if (!network.apply(fault as Injection) && links.length > 0)
           throw new Error(`The simulator does not support the fault "${kind}:${shape}"`);
       }),
     heal: (id) => fromSync(() => ({ counters: network.undo(id) })),
@@ -110,7 +110,7 @@ class SimulatedPrograms implements ProgramInjector {
   }
 
   #injectFault(fault: FaultFields, names: readonly NodeName[]): Counters {
-    const { id, kind, shape, params } = fault as Fault;
+    const { id, kind, shape, params } = fault as Injection;
     const effect = getShapeSpec({ kind, shape })?.inside?.(params);
     if (effect === undefined)
       throw new Error(`The simulator does not support the fault "${kind}:${shape}"`);

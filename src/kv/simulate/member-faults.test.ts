@@ -4,6 +4,7 @@ import { cases } from '../../base/cases.case.ts';
 import { prepareTest } from '../../extensions/extensions.ts';
 import { cut } from '../../nemesis/draw.ts';
 import { type Fault, type Link, numberFaults } from '../../nemesis/fault.ts';
+import { ON_SCHEDULE } from '../../nemesis/timing.ts';
 import { buildFault } from '../../nemesis/fault-site.case.ts';
 import { makePlan } from '../../runner/plan/make-plan.ts';
 import { simulatePlan } from './simulate-plan.ts';
@@ -13,7 +14,10 @@ const MAJORITY = ['n3', 'n4', 'n5'];
 
 function remove(nodes: readonly string[], recipients: readonly string[], atNs: number): Fault {
   const links = recipients.flatMap((from) => nodes.map((node): Link => [from, node]));
-  return buildFault(0, { kind: 'member', shape: 'remove', nodes, links, atNs, forNs: 0.5e9 });
+  return {
+    ...ON_SCHEDULE,
+    ...buildFault(0, { kind: 'member', shape: 'remove', nodes, links, atNs, forNs: 0.5e9 }),
+  };
 }
 
 test.each(['raft', 'paxos', 'zab'])('%s has its original members again', async (protocol) => {
@@ -21,10 +25,13 @@ test.each(['raft', 'paxos', 'zab'])('%s has its original members again', async (
   const { context } = await prepareTest(request);
   const links = cut(MINORITY, MAJORITY);
   const faults = numberFaults([
-    buildFault(0, { kind: 'partition', links, atNs: 1e9, forNs: 4e9 }),
+    { ...ON_SCHEDULE, ...buildFault(0, { kind: 'partition', links, atNs: 1e9, forNs: 4e9 }) },
     remove(['n3', 'n4'], MINORITY, 1.001e9),
     remove(['n1'], MAJORITY, 3e9),
-    buildFault(0, { kind: 'member', shape: 'add', atNs: 3.5e9, forNs: 0.5e9 }),
+    {
+      ...ON_SCHEDULE,
+      ...buildFault(0, { kind: 'member', shape: 'add', atNs: 3.5e9, forNs: 0.5e9 }),
+    },
   ]);
   for (let seed = 1; seed <= cases(1); seed++) {
     const plan = makePlan({ ...request, ops: 300 }, seed, context);

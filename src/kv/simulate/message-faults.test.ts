@@ -3,6 +3,8 @@ import { expect, test } from 'vitest';
 import type { TraceEvent } from '../../base/trace-event.ts';
 import { allLinks, cut } from '../../nemesis/draw.ts';
 import type { Fault } from '../../nemesis/fault.ts';
+import { ON_SCHEDULE } from '../../nemesis/timing.ts';
+import { withTrigger } from '../../nemesis/timing-access.ts';
 import { makePlan } from '../../runner/plan/make-plan.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
@@ -15,6 +17,7 @@ import { simulatePlan } from './simulate-plan.ts';
 
 const NODES = ['n1', 'n2', 'n3'];
 const LOSE: Fault = {
+  ...ON_SCHEDULE,
   id: 1,
   kind: 'messages',
   shape: 'lose',
@@ -25,12 +28,13 @@ const LOSE: Fault = {
   params: { percent: 100 },
 };
 const ISOLATE: Fault = {
+  ...ON_SCHEDULE,
   id: 1,
   kind: 'partition',
   shape: 'one',
   atNs: 1e8,
   forNs: 2e9,
-  sequence: 1,
+  due: { type: 'after', sequence: 1 },
   nodes: ['n1'],
   links: cut(['n1'], ['n2', 'n3']),
   params: {},
@@ -96,8 +100,14 @@ test('a loss by type drops either all or none of the messages of a type on a lin
 test.each(['sender', 'receiver'] as const)(
   'a fault moves to the %s of its trigger and heals the previous fault',
   async (target) => {
-    const onMessage = { type: 'VOTED', target, delayNs: 3e6 };
-    const next = { ...ISOLATE, id: 2, atNs: 2e9, preemptsAfterNs: 0, onMessage };
+    const message = { type: 'VOTED', target, delayNs: 3e6 };
+    const next: Fault = {
+      ...ISOLATE,
+      id: 2,
+      atNs: 2e9,
+      due: { type: 'preempting', sequence: 1, afterNs: 0 },
+      waits: [{ type: 'message', message, timeoutNs: ISOLATE.forNs }],
+    };
     const { events, runRecord } = await trace(await plan({ protocol: 'raft' }, [ISOLATE, next]));
     const [first, second] = runRecord.faults;
     const vote = events.find((e) => e.type === 'receive' && e.kind === 'VOTED' && e.at > 100_000);
@@ -110,7 +120,8 @@ test.each(['sender', 'receiver'] as const)(
 );
 
 test('a fault whose message never comes starts after its wait', async () => {
-  const fault: Fault = { ...ISOLATE, waitNs: 5e8, onMessage: { type: 'VOTED', target: 'sender' } };
+  const message = { type: 'VOTED', target: 'sender' } as const;
+  const fault = withTrigger(ISOLATE, { type: 'message', message, timeoutNs: 5e8 });
   const { runRecord } = await simulatePlan(await plan({ protocol: 'raft' }, [fault]));
   expect(runRecord.faults[0]).toMatchObject({ nodes: ['n1'], startNs: 6e8 });
 });

@@ -16,6 +16,7 @@ import { migratePlan, type StoredPlan } from '../../runner/run/results/migrate.t
 import { type SimulateOptions, simulatePlan } from './simulate-plan.ts';
 import { runSimulatedBatch } from './simulated-batch.ts';
 import { prepareTest } from '../../extensions/extensions.ts';
+import { isHandover } from '../../nemesis/timing-access.ts';
 
 const store = testDirectory();
 const REQUEST: PlanRequest = {
@@ -215,7 +216,7 @@ describe('--max-outage in a run with handovers', () => {
 
   test('passes a protocol that replaces its leader', async () => {
     const { verdict, runRecord } = await run(1, { ...request, protocol: 'raft', maxOutageS: 5 });
-    expect(runRecord.faults.some(({ fault }) => fault.handover)).toBe(true);
+    expect(runRecord.faults.some(({ fault }) => isHandover(fault))).toBe(true);
     expect(verdict.valid).toBe(true);
   });
 

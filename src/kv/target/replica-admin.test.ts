@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { Writer } from '../../base/bytes.ts';
-import type { Fault } from '../../nemesis/fault.ts';
+import type { Injection } from '../../nemesis/fault.ts';
 import type { NodeInfo } from '../../cluster/target/node-info.ts';
 import type { SystemEvent } from '../../cluster/system.ts';
 import { WrongNode } from '../../cluster/wrong-node.ts';
@@ -94,7 +94,7 @@ test.concurrent.each([
     fetchStatus(node, late()),
     sendCommand(node, ['HERMES', 'LEAVE'], late()),
     createMemberChanges({ join: 'JOIN', leave: 'LEAVE' }).leave(node, AbortSignal.timeout(1_000)),
-    FAULTS.undo(node, { kind: 'disk' } as Fault, late()),
+    FAULTS.undo(node, { kind: 'disk' } as Injection, late()),
     queryJson(node, ['HERMES', 'PEEK', 'k1'], late()),
     connectTo(node, late()),
   ];

@@ -1,5 +1,5 @@
 /** Injects faults inside a replica through its fault points (`HERMES FAULT …`, see `kv/server/fault-points.ts`). */
-import type { Fault } from '../../nemesis/fault.ts';
+import type { Injection } from '../../nemesis/fault.ts';
 import { getShapeSpec } from '../../nemesis/kinds.ts';
 import type { ClockEffect, DiskEffect } from '../../nemesis/program-effects.ts';
 import type { NodeInfo } from '../../cluster/target/node-info.ts';
@@ -9,8 +9,8 @@ import { queryJson } from './replica-admin.ts';
 /** The measurements that a fault point returned, by name. */
 type Measurements = Readonly<Record<string, number | undefined>>;
 
-/** Identifies each injection by its `Fault` object, because the runs on one cluster reuse the ids of faults. */
-const TOKENS = new WeakMap<Fault, string>();
+/** Identifies each injection by its `Injection` object, because the runs on one cluster reuse the ids of faults. */
+const TOKENS = new WeakMap<Injection, string>();
 
 export const FAULTS: ProgramFaults = {
   apply: async (node, fault, signal) =>
@@ -21,7 +21,7 @@ export const FAULTS: ProgramFaults = {
 
 async function sendFault(
   node: NodeInfo,
-  fault: Fault,
+  fault: Injection,
   words: readonly string[],
   signal: AbortSignal,
 ): Promise<Measurements> {
@@ -32,7 +32,7 @@ async function sendFault(
 }
 
 /** Returns the command for a fault. Throws if replicas do not support its kind or shape. */
-function faultArgs({ kind, shape, params }: Fault): string[] {
+function faultArgs({ kind, shape, params }: Injection): string[] {
   const effect = getShapeSpec({ kind, shape })?.inside?.(params);
   if (effect === undefined) throw new Error(`Replicas do not support the fault ${kind}:${shape}`);
   return 'clock' in effect ? clockArgs(effect) : diskArgs(effect);

@@ -1,6 +1,8 @@
 /** Implements `--adaptive` in a schedule. `runner/run/faults/conditions/reactions.ts` decides at run time when each fault is healed. */
 import type { Random } from '../../base/random.ts';
 import type { Fault } from '../fault.ts';
+import type { Reaction } from '../timing.ts';
+import { findRecoveryNs, findSequence } from '../timing-access.ts';
 import { getShapeSpec } from '../kinds.ts';
 
 /**
@@ -18,23 +20,26 @@ export function makeAdaptive(
 ): Fault[] {
   const sequences = new Map<number | undefined, { endNs: number; savedNs: number }>();
   return faults.map((fault, i) => {
-    const { atNs, forNs, sequence, recoveryNs, kind } = fault;
+    const { atNs, forNs, kind } = fault;
+    const sequence = findSequence(fault);
     const previous = sequences.get(sequence) ?? { endNs: 0, savedNs: 0 };
-    const gapNs = shortensGaps && recoveryNs !== undefined ? atNs - previous.endNs : 0;
+    const gapNs = shortensGaps && findRecoveryNs(fault) !== undefined ? atNs - previous.endNs : 0;
     const savedNs = previous.savedNs + Math.round(0.8 * Math.max(0, gapNs - MIN_GAP_NS));
     sequences.set(sequence, { endNs: atNs + forNs, savedNs });
-    const next = faults.slice(i + 1).find((each) => each.sequence === sequence);
+    const next = faults.slice(i + 1).find((each) => findSequence(each) === sequence);
     // These faults have steps of their own, last for the whole run, or are healed by their successor.
     const isTimed =
       getShapeSpec(fault)?.rolling === true ||
       fault.shape === 'restart' ||
       kind === 'member' ||
       atNs === 0 ||
-      next?.preemptsAfterNs !== undefined;
-    const adaptive = {
+      fault.end.type !== 'duration' ||
+      next?.due.type === 'preempting';
+    const end: Reaction = {
+      type: 'reaction',
       unnoticedNs: Math.round(forNs * random.pick(UNNOTICED_SHARES)),
       offsetNs: (random.chance(1, 6) ? -1e6 : 1e6) * random.between(50, 800),
     };
-    return { ...fault, atNs: atNs - savedNs, ...(!isTimed && { adaptive }) };
+    return { ...fault, atNs: atNs - savedNs, ...(!isTimed && { end }) };
   });
 }

@@ -2,6 +2,7 @@
 import type { Random } from '../../base/random.ts';
 import { isRolling, killsNodes, REJOIN_NS } from '../constraints.ts';
 import type { Fault } from '../fault.ts';
+import { ON_SCHEDULE } from '../timing.ts';
 import { getSelector, KINDS } from '../kinds.ts';
 import type { Selection } from '../selection.ts';
 import type { EpisodeOptions } from './episode-options.ts';
@@ -47,7 +48,7 @@ export function drawFault(
       external && { gapMs: Math.round(Math.max(failoverNs, durable ? 0 : REJOIN_NS) / 1e6) }),
     ...(atOnce !== undefined && mustTakeEffect && { atOnce: 1 }),
   };
-  const fault = { ...drawn, id: 0, kind, shape, atNs: 0, forNs: 0, params };
+  const fault = { ...ON_SCHEDULE, ...drawn, id: 0, kind, shape, atNs: 0, forNs: 0, params };
   const usualNs = (failoverNs * random.pick(lengths) * random.between(77, 130)) / 100;
   const chooseLength = (): number => {
     if (isRolling(fault)) return ROLLING_FACTOR * usualNs;

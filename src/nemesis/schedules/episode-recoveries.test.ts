@@ -9,6 +9,7 @@ import {
 } from '../../runner/plan/make-plan.case.ts';
 import type { PlanContext } from '../../runner/plan/plan-context.ts';
 import type { Fault } from '../fault.ts';
+import { findRecoveryNs, findTrigger, findWait } from '../timing-access.ts';
 
 const FLAGS = { ...ETCD, timeLimitS: 120, failoverS: 3 };
 const ALL = { ...FLAGS, nemesis: ['combined,kill,power,partition,pause,disk'] };
@@ -22,13 +23,14 @@ async function listPairs(select: (fault: Fault) => unknown): Promise<(readonly [
     );
 }
 
-const isInterruption = ({ afterOnNode, recoveryNs }: Fault): unknown => afterOnNode && !recoveryNs;
+const isInterruption = (fault: Fault): unknown =>
+  findWait(fault, 'operation')?.onNode && !findRecoveryNs(fault);
 
 test('every kind follows every kind on the same node, without waiting for recovery', async () => {
   const pairs = await listPairs(isInterruption);
   expect(new Set(pairs.map(([a, b]) => `${a.kind} ${b.kind}`)).size).toBe(25);
   for (const [a, b] of pairs) {
-    expect([b.nodes, b.atNs, a.awaitsRestart]).toEqual([a.nodes, a.atNs + a.forNs, false]);
+    expect([b.nodes, b.atNs, a.healing?.awaitsRestart]).toEqual([a.nodes, a.atNs + a.forNs, false]);
     expect(b.nodes).toHaveLength(1);
     expect(b.links.every((link) => link.includes(b.nodes[0] as string))).toBe(true);
   }
@@ -36,16 +38,18 @@ test('every kind follows every kind on the same node, without waiting for recove
 
 test('most kills that start an episode are followed by a power loss once the node serves again', async () => {
   const afterKill = (await listPairs(isInterruption)).filter(
-    ([a]) => a.kind === 'kill' && a.recoveryNs !== undefined,
+    ([a]) => a.kind === 'kill' && findRecoveryNs(a) !== undefined,
   );
-  const late = afterKill.filter(([, b]) => b.kind === 'power' && b.waitNs! > 3e9);
+  const late = afterKill.filter(
+    ([, b]) => b.kind === 'power' && findWait(b, 'operation')!.timeoutNs > 3e9,
+  );
   expect(late.length / afterKill.length).toBeGreaterThan(0.5);
 });
 
 test('a new leader is faulted after its first update, and killed only if its data is durable', async () => {
-  const pairs = await listPairs(({ preemptsAfterNs }) => preemptsAfterNs);
-  expect(new Set(pairs.map(([a, b]) => [a.nodes, b.nodes, 'after' in b].join()))).toEqual(
-    new Set(['leader,leader,true']),
+  const pairs = await listPairs(({ due }) => due.type === 'preempting');
+  expect(new Set(pairs.map(([a, b]) => [a.nodes, b.nodes, findTrigger(b)?.type].join()))).toEqual(
+    new Set(['leader,leader,operation']),
   );
   const listOnLeader = async (declarations: object, more?: Partial<PlanContext>) =>
     listKinds(

@@ -6,7 +6,9 @@ import type { NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import { UserError } from '../../base/user-error.ts';
 import { killsNodes } from '../constraints.ts';
-import type { Fault, FaultKind } from '../fault.ts';
+import { type Fault, type FaultKind, withHealing } from '../fault.ts';
+import { type Due, ON_SCHEDULE } from '../timing.ts';
+import { findWait, withTrigger } from '../timing-access.ts';
 import { listDataNodes } from '../groups.ts';
 import { allowsShape, type FaultChoice, formatChoice } from '../nemesis.ts';
 import { retarget } from '../retarget.ts';
@@ -66,7 +68,9 @@ export function planRecoveries(
   const draw = { ...options, random, choices: isSlow ? withoutDisk : usable, nodes, target };
   const params = { delayMs: random.between(20, 200) };
   return {
-    background: isSlow ? { ...SLOW_DISK, id: 0, nodes: [target], links: [], params } : undefined,
+    background: isSlow
+      ? { ...ON_SCHEDULE, ...SLOW_DISK, id: 0, nodes: [target], links: [], params }
+      : undefined,
     drawEpisode: () =>
       (random.chance(1, 4) && drawElection(draw)) ||
       (random.chance(1, 2) && drawUnsyncedRecovery(draw)) ||
@@ -92,9 +96,8 @@ function drawRecovery(draw: Draw): Fault[] {
   const { random, failoverNs } = draw;
   const length = random.between(2, 3);
   return Array.from({ length }, (_, i) => {
-    const fault = { ...drawOnTarget(draw), afterOnNode: true, awaitsRestart: i === length - 1 };
-    if (i === 0) return fault;
-    return { ...fault, waitNs: Math.round(failoverNs * random.pick(WAITS)) };
+    const fault = withHealing(drawOnTarget(draw, true), { awaitsRestart: i === length - 1 });
+    return i === 0 ? fault : withTimeout(fault, Math.round(failoverNs * random.pick(WAITS)));
   });
 }
 
@@ -105,12 +108,10 @@ function drawRecovery(draw: Draw): Fault[] {
 function drawUnsyncedRecovery(draw: Draw): Fault[] | undefined {
   const steps = ['kill', 'power'].map((name) => draw.choices.filter(({ kind }) => kind === name));
   if (steps.some((choices) => choices.length === 0)) return undefined;
-  return steps.map((choices, i) => ({
-    ...drawOnTarget({ ...draw, choices }),
-    afterOnNode: true,
-    awaitsRestart: i > 0,
-    waitNs: WAIT_FAILOVERS * draw.failoverNs,
-  }));
+  return steps.map((choices, i) => {
+    const fault = withHealing(drawOnTarget({ ...draw, choices }, true), { awaitsRestart: i > 0 });
+    return withTimeout(fault, WAIT_FAILOVERS * draw.failoverNs);
+  });
 }
 
 /** Draws a fault of the leader, and one of its successor as soon as an update shows that the election is over. */
@@ -122,25 +123,31 @@ function drawElection(draw: Draw): Fault[] | undefined {
   );
   if (!hasLeader || nodes.length < 3 || choices.length === 0) return undefined;
   const drawOnLeader = (): Fault => ({
-    ...drawOnTarget({ ...draw, choices }),
+    ...drawOnTarget({ ...draw, choices }, false),
     nodes: 'leader',
     links: [],
   });
   // The delay keeps a response that was already on its way from being mistaken for the end of the election.
-  const preemptsAfterNs = Math.round(failoverNs / 10);
+  const due: Due = { type: 'preempting', sequence: 0, afterNs: Math.round(failoverNs / 10) };
   return [
     { ...drawOnLeader(), forNs: Math.round(1.5 * failoverNs) },
-    { ...drawOnLeader(), preemptsAfterNs, waitNs: WAIT_FAILOVERS * failoverNs },
+    withTimeout({ ...drawOnLeader(), due }, WAIT_FAILOVERS * failoverNs),
   ];
 }
 
 /** Draws a fault of the target that follows a successful update, which the target may still be processing. */
-function drawOnTarget(draw: Draw): Fault {
+function drawOnTarget(draw: Draw, onNode: boolean): Fault {
   const { random, choices, target, failoverNs, triggers } = draw;
   const { kind, shapes } = random.pick(
     KINDS_BY_WEIGHT.flatMap((each) => choices.filter((choice) => choice.kind === each)),
   );
   const fault = drawFault(random, { kind, shape: random.pick(shapes) }, STYLE, draw);
-  const trigger = triggers.length > 0 && { after: random.pick(triggers), waitNs: failoverNs };
-  return retarget({ ...fault, ...trigger }, target);
+  if (triggers.length === 0) return retarget(fault, target);
+  const update = { type: 'operation', name: random.pick(triggers), timeoutNs: failoverNs } as const;
+  return retarget(withTrigger(fault, { ...update, ...(onNode && { onNode }) }), target);
+}
+
+/** Limits the wait for the fault's update or, if the workload has none, for a busy system. */
+function withTimeout(fault: Fault, timeoutNs: number): Fault {
+  return withTrigger(fault, { ...(findWait(fault, 'operation') ?? { type: 'busy' }), timeoutNs });
 }

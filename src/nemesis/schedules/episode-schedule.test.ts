@@ -13,6 +13,14 @@ import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { findViolation, killsNodes } from '../constraints.ts';
 import { type Fault, hasHandovers, restoresDefaults, scheduleEndNs } from '../fault.ts';
+import {
+  findEpisode,
+  findSequence,
+  findWait,
+  isCompanion,
+  isHandover,
+  isInEpisode,
+} from '../timing-access.ts';
 import { FAULT_KINDS, KINDS, shapeNames } from '../kinds.ts';
 
 const RAFT = { protocol: 'raft' };
@@ -22,17 +30,19 @@ const endNs = ({ atNs, forNs }: Fault): number => atNs + forNs;
 
 /** The scripted episodes have their own tests. */
 function listDrawn(plan: Plan): Fault[] {
-  return listActions(plan).filter(({ episode }) => !episode?.isScripted);
+  return listActions(plan).filter((fault) => !findEpisode(fault)?.isScripted);
 }
 
 function listSequences(plan: Plan): Fault[][] {
-  return [...Map.groupBy(listDrawn(plan), ({ sequence }) => sequence).values()];
+  return [...Map.groupBy(listDrawn(plan), findSequence).values()];
 }
 
 function listOverlaps(plan: Plan): (readonly [Fault, Fault])[] {
   const faults = listActions(plan);
   return faults.flatMap((a, i) =>
-    faults.filter((b, j) => i < j && !a.encloses && b.atNs < endNs(a)).map((b) => [a, b] as const),
+    faults
+      .filter((b, j) => i < j && a.end.type !== 'enclosed' && b.atNs < endNs(a))
+      .map((b) => [a, b] as const),
   );
 }
 
@@ -46,7 +56,7 @@ describe('the shapes', () => {
   ])('of a sequence each occur once before any repeats, with %j', async (flags) => {
     const plans = await planSeeds({ ...flags, timeLimitS: 600 }, undefined, {}, 5);
     for (const faults of plans.flatMap(listSequences)) {
-      const names = faults.map(({ shape, episode }) => `${episode?.action}:${shape}`);
+      const names = faults.map((fault) => `${findEpisode(fault)?.action}:${fault.shape}`);
       const { size } = new Set(names);
       expect(names.length).toBeGreaterThan(2 * size);
       for (const from of [0, size]) expect(new Set(names.slice(from, from + size)).size).toBe(size);
@@ -133,7 +143,9 @@ describe('the times', () => {
     for (const plan of await planSeeds({ ...ETCD, nemesis: [preset], timeLimitS: 60 })) {
       expect(plan.faults.filter((fault) => fault.forNs <= 0 || endNs(fault) > 60e9)).toEqual([]);
       expect(scheduleEndNs(plan.faults)).toBeGreaterThan(48e9);
-      expect(listOverlaps(plan).filter(([a, b]) => a.sequence === b.sequence)).toEqual([]);
+      expect(listOverlaps(plan).filter(([a, b]) => findSequence(a) === findSequence(b))).toEqual(
+        [],
+      );
     }
   });
 
@@ -166,7 +178,7 @@ describe('the times', () => {
 test('an episode has one to three faults, and only the same seed has the same episodes', async () => {
   const plans = await planSeeds(RAFT);
   const sizes = plans.map((plan) =>
-    [...Map.groupBy(listDrawn(plan), ({ episode }) => episode?.number).values()].map(
+    [...Map.groupBy(listDrawn(plan), (fault) => findEpisode(fault)?.number).values()].map(
       ({ length }) => length,
     ),
   );
@@ -177,7 +189,7 @@ test('an episode has one to three faults, and only the same seed has the same ep
 });
 
 test('each kind that stops a node is aimed at the leader, if the target can name it', async () => {
-  const listAimed = (plan: Plan) => listActions(plan).filter(({ episode }) => episode?.leaders);
+  const listAimed = (plan: Plan) => listActions(plan).filter((fault) => findWait(fault, 'leader'));
   for (const plan of await planSeeds(ETCD))
     expect(listKinds(listAimed(plan))).toEqual(
       expect.arrayContaining(['kill', 'member', 'partition', 'pause']),
@@ -190,7 +202,7 @@ test('a fixed leader is never removed', async () => {
     .flatMap(listActions)
     .filter(({ kind, shape }) => kind === 'member' && shape !== 'join');
   expect(new Set(removals.flatMap(({ nodes }) => nodes))).toEqual(new Set(['n2', 'n3']));
-  expect(removals.filter(({ episode }) => episode?.leaders)).toEqual([]);
+  expect(removals.filter((fault) => findWait(fault, 'leader'))).toEqual([]);
 });
 
 test('all nodes restart with the defaults once, at the end of an episode', async () => {
@@ -199,7 +211,9 @@ test('all nodes restart with the defaults once, at the end of an episode', async
   for (const { faults, nodes } of plans) {
     const [restart, ...others] = faults.filter(restoresDefaults);
     expect([restart?.nodes, others]).toEqual([nodes, []]);
-    const episode = faults.filter((fault) => fault.episode?.number === restart?.episode?.number);
+    const episode = faults.filter(
+      (fault) => findEpisode(fault)?.number === findEpisode(restart!)?.number,
+    );
     expect(episode.at(-1)).toBe(restart);
   }
 });
@@ -211,7 +225,7 @@ test('the first disk fault needs no view change', async () => {
 
 describe('a fitted schedule', () => {
   const SIMULATED = { runtime: 'sim', nemesis: ['fitted,partition:one,pause:one,kill:one'] };
-  const listChain = ({ faults }: Plan) => faults.filter(({ onMessage }) => onMessage);
+  const listChain = ({ faults }: Plan) => faults.filter((fault) => findWait(fault, 'message'));
 
   test('loses messages from start to end in some runs', async () => {
     const flags = { ...RAFT, nemesis: ['fitted,kill:one,messages:lose'], timeLimitS: 30 };
@@ -223,7 +237,9 @@ describe('a fitted schedule', () => {
 
   test('has simulated chains, each of which waits for one type of message', async () => {
     const chains = (await planSeeds({ ...RAFT, ...SIMULATED }, undefined, {}, 60)).map(listChain);
-    const types = chains.map((faults) => new Set(faults.map(({ onMessage }) => onMessage?.type)));
+    const types = chains.map(
+      (faults) => new Set(faults.map((fault) => findWait(fault, 'message')?.message.type)),
+    );
     expect(new Set(types.map(({ size }) => size))).toEqual(new Set([0, 1]));
   });
 
@@ -254,21 +270,25 @@ describe('the last copy of the data', () => {
     if (kills.some((kill) => kill.nodes !== 'leader' && kill.shape === 'all')) return 'all crash';
     // The gaps between the faults of one sequence can only grow during a run.
     const costly = faults.filter(({ kind, shape }) => KINDS[kind].costs(shape) !== 'nothing');
-    const episodes = costly.filter(({ episode }) => episode);
-    if (kills.length > 0 && new Set(episodes.map(({ sequence }) => sequence)).size > 1)
+    const episodes = costly.filter(isInEpisode);
+    if (kills.length > 0 && new Set(episodes.map(findSequence)).size > 1)
       return 'the episodes overlap';
     if (!hasHandovers(faults)) return findViolation(costly, nodes);
-    const handovers = faults.filter(({ handover }) => handover);
-    const awaitsCopies = handovers.every(({ handover }) => handover?.awaitsCopies);
-    for (const kill of kills.filter(({ episode }) => !episode)) {
+    const handovers = faults.filter(isHandover);
+    const awaitsCopies = handovers.every(({ end }) => end.type === 'takeover' && end.awaitsCopies);
+    for (const kill of kills.filter((fault) => !isInEpisode(fault))) {
       const handover = handovers.findLast(({ id }) => id < kill.id);
       if (String(kill.nodes) !== String(handover?.nodes)) return 'a connected node is killed';
       if (!awaitsCopies && handover !== handovers[0]) return 'a later handover has a kill';
     }
     if (awaitsCopies)
-      return episodes.every(({ settleNs }) => settleNs) ? undefined : 'an episode does not wait';
+      return episodes.every((fault) => isCompanion(fault) || findWait(fault, 'recovered'))
+        ? undefined
+        : 'an episode does not wait';
     // The first episode counts from the end of the handovers, and any of them may be the last.
-    const atNs = (episodes[0]?.atNs ?? 0) - (episodes[0]?.afterHandoversNs ?? 0) - 1e9;
+    const due = episodes[0]?.due;
+    const atNs =
+      (episodes[0]?.atNs ?? 0) - ((due?.type === 'after' && due.afterHandoversNs) || 0) - 1e9;
     return handovers
       .slice(0, nodes.length)
       .map((last) => findViolation([{ ...last, atNs, forNs: 1e9 }, ...episodes], nodes))

@@ -3,10 +3,20 @@
  * episode lets it get busy, and then injects a few faults, because the races of an implementation need requests in flight.
  * The episodes of a sequence follow each other, and those of different sequences overlap.
  */
+import { given } from '../../base/given.ts';
 import type { Random } from '../../base/random.ts';
 import { isRolling, killsNodes, REJOIN_NS } from '../constraints.ts';
 import { nodeSelection } from '../draw.ts';
-import { type Fault, HANDOVER_SEQUENCE, sortByStart } from '../fault.ts';
+import { type Fault, HANDOVER_SEQUENCE, sortByStart, withHealing } from '../fault.ts';
+import { type Due, type End, type Episode, ON_SCHEDULE, type Waits } from '../timing.ts';
+import {
+  findRecoveryNs,
+  findTrigger,
+  findWait,
+  withPrecondition,
+  withSequence,
+  withTrigger,
+} from '../timing-access.ts';
 import { aimAtGroups } from '../groups.ts';
 import { type FaultKind, KINDS } from '../kinds.ts';
 import type { FaultChoice } from '../nemesis.ts';
@@ -101,8 +111,8 @@ export function buildEpisodes(random: Random, plan: EpisodePlan, options: Episod
   if (recoveries) {
     sequences.push(fill(plan, options, () => toActions(recoveries.drawEpisode())));
     // The waits prolong the episodes beyond their planned time.
-    const untilLast = !plan.isLimited && !options.isTimed;
-    const whole = { atNs: plan.fromNs, forNs: plan.lengthNs, ...(untilLast && { untilLast }) };
+    const end: End = { type: plan.isLimited || options.isTimed ? 'duration' : 'last' };
+    const whole = { atNs: plan.fromNs, forNs: plan.lengthNs, end };
     if (recoveries.background) background.push([{ ...recoveries.background, ...whole }]);
   }
   let count = 0;
@@ -112,10 +122,11 @@ export function buildEpisodes(random: Random, plan: EpisodePlan, options: Episod
     return faults;
   });
   // Without a sequence, a fault starts at its planned time, and the run may order the faults itself.
-  if (options.isTimed && variation.hasBackground) return timed.flat();
+  if (options.isTimed && variation.hasBackground)
+    return timed.flat().map((fault) => ({ ...fault, due: { type: 'time' } }));
   return sortByStart(
     [...timed, ...chains, ...background].flatMap((faults, i) =>
-      faults.map((fault) => ({ ...fault, sequence: HANDOVER_SEQUENCE + 1 + i })),
+      faults.map((fault) => withSequence(fault, HANDOVER_SEQUENCE + 1 + i)),
     ),
   );
 }
@@ -132,9 +143,10 @@ function drawEpisodes(
     lengths: variation.kept ? [random.pick(variation.lengths)] : variation.lengths,
     strength: random.pick(variation.strengths),
   };
-  const trigger = variation.followsOperations &&
-    triggers.length > 0 &&
-    random.chance(1, 2) && { after: random.pick(triggers), waitNs: WAIT_FAILOVERS * failoverNs };
+  const waits: Waits =
+    variation.followsOperations && triggers.length > 0 && random.chance(1, 2)
+      ? [{ type: 'operation', name: random.pick(triggers), timeoutNs: WAIT_FAILOVERS * failoverNs }]
+      : [];
   const scripted = plan.isLimited ? [] : scripts.map(drawScript);
   const opening = listOpening(random, shapes, plan.required, options).filter(
     (shape) => !isCovered(shape, scripted.flat(), plan),
@@ -148,11 +160,11 @@ function drawEpisodes(
   const drawAction = (isLast: boolean): Action => {
     const shape = deck.next().value;
     const isRequired = required[0] === shape && required.shift() !== undefined;
-    const fault = { ...drawFault(random, shape, style, options, isRequired), ...trigger };
+    const fault = { ...drawFault(random, shape, style, options, isRequired), waits };
     // The next fault of the episode may then find the node in its recovery.
     const interrupts = fault.kind === 'kill' && durable && !isLast && !options.isTimed;
     return {
-      fault: interrupts && !isRolling(fault) ? { ...fault, awaitsRestart: false } : fault,
+      fault: interrupts && !isRolling(fault) ? withHealing(fault, { awaitsRestart: false }) : fault,
       name: shape.pauses ? PAUSED_ISOLATION : shape.kind,
       isRequired,
       seeksLeader: isRequired || random.chance(variation.leaderQuarters, 4),
@@ -252,12 +264,14 @@ function addInserted(
   // Waits leave time for only half of the episodes that fill a limit.
   const third = Math.floor(episodes.length / (isLimited ? 6 : 3));
   const kind = hasAddedPowerLoss(plan) ? 'power' : 'kill';
-  const crash = {
-    ...nodeSelection(nodes, restarts ? { defaults: 1 } : {}),
-    kind,
-    shape: 'all',
-  } as const;
-  const fault = { ...crash, id: 0, atNs: 0, forNs: RESTART_NS };
+  const crash = { ...ON_SCHEDULE, ...nodeSelection(nodes), kind, shape: 'all' } as const;
+  const fault: Fault = {
+    ...crash,
+    id: 0,
+    atNs: 0,
+    forNs: RESTART_NS,
+    ...(restarts && { restartsWith: 'defaults' }),
+  };
   const unscripted = all.findIndex(([first]) => first?.offsetNs === undefined);
   all[Math.max(unscripted, third - 1, isLimited ? afterRequired - 1 : 0)]?.push({
     fault,
@@ -330,26 +344,34 @@ function layOut(
       const forNs = Math.min(fit(fault.forNs, FAULT_SHARE), endNs - atNs);
       const isOver = isTimed && !isRequired && atNs > fromNs + lengthNs;
       if (forNs <= 0 || isOver) return faults;
-      const timing = {
+      const gap = given({
+        recoveryNs:
+          waits && !isImmediate
+            ? fit(WAIT_FAILOVERS * failoverNs, FAULT_SHARE)
+            : findRecoveryNs(fault),
+        afterHandoversNs: faults.length === 0 && delayNs > 0 ? REJOIN_NS : undefined,
+      });
+      const due: Due =
+        fault.due.type === 'preempting' ? fault.due : { type: 'after', sequence: 0, ...gap };
+      const placed = {
+        ...fault,
         atNs,
         forNs,
-        ...(waits && !isImmediate && { recoveryNs: fit(WAIT_FAILOVERS * failoverNs, FAULT_SHARE) }),
-        ...(faults.length === 0 && delayNs > 0 && { afterHandoversNs: REJOIN_NS }),
+        due,
         ...(isLimited && !isRequired && !isTimed && { deadlineNs }),
       };
       atNs += forNs;
       if (isTimed) {
-        faults.push({ ...fault, ...timing });
+        // Only the load of the episodes makes a system busy.
+        faults.push(findWait(placed, 'busy') ? withTrigger(placed, undefined) : placed);
         continue;
       }
       const busyNs = waits ? BUSY_FAILOVERS * failoverNs : 0;
-      const waiting = {
-        ...timing,
-        waitNs: fit(fault.waitNs ?? busyNs, WAIT_SHARE),
-        ...(settleNs !== undefined && !isImmediate && !isBackground(fault) && { settleNs }),
-      };
-      const number = precedingEpisodes + i + 1;
-      faults.push(...expand({ ...action, fault: { ...fault, ...waiting } }, number, options));
+      let waiting = limitTrigger(placed, (timeoutNs = busyNs) => fit(timeoutNs, WAIT_SHARE));
+      if (settleNs !== undefined && !isImmediate && !isBackground(fault))
+        waiting = withPrecondition(waiting, { type: 'recovered', timeoutNs: settleNs });
+      if (action.seeksLeader) waiting = aimAtLeader(waiting, options);
+      faults.push(...expand({ ...action, fault: waiting }, precedingEpisodes + i + 1, options));
     }
   return faults;
 }
@@ -372,11 +394,15 @@ function spareLastCopy(
   return endNs === 0 ? 0 : Math.max(0, endNs + REJOIN_NS - atNs);
 }
 
-function expand(
-  { fault, name, seeksLeader, offsetNs }: Action,
-  number: number,
-  { nodes: allNodes, leaders, fixedLeader }: EpisodeOptions,
-): Fault[] {
+/** Sets the timeout of the fault's trigger, which is a busy system by default. */
+function limitTrigger(fault: Fault, limit: (timeoutNs?: number) => number): Fault {
+  const trigger = findTrigger(fault);
+  if (trigger === undefined) return withTrigger(fault, { type: 'busy', timeoutNs: limit() });
+  if (trigger.type === 'disk-writes' || trigger.type === 'takeover') return fault;
+  return withTrigger(fault, { ...trigger, timeoutNs: limit(trigger.timeoutNs) });
+}
+
+function aimAtLeader(fault: Fault, { leaders, fixedLeader }: EpisodeOptions): Fault {
   const { kind, shape, nodes } = fault;
   const isMovable =
     nodes !== 'leader' &&
@@ -385,19 +411,30 @@ function expand(
     // File damage is permanent, so it must stay on one minority.
     kind !== 'corrupt' &&
     !(kind === 'member' && fixedLeader);
-  const episode = {
+  const timeoutNs = findRecoveryNs(fault) ?? 0;
+  return isMovable
+    ? withPrecondition(fault, { type: 'leader', candidates: leaders, timeoutNs })
+    : fault;
+}
+
+function expand(
+  { fault, name, offsetNs }: Action,
+  number: number,
+  { nodes }: EpisodeOptions,
+): Fault[] {
+  const part: Episode = {
+    type: 'episode',
     number,
     action: name,
-    ...(offsetNs !== undefined && ({ isScripted: true } as const)),
-    ...(seeksLeader && isMovable && { leaders }),
+    ...(offsetNs !== undefined && { isScripted: true }),
   };
-  const first = { ...fault, episode };
-  const companion = { ...first, accompanies: true } as const;
+  const first = { ...fault, part };
+  const companion: Fault = { ...first, due: { type: 'with', sequence: 0 }, waits: [] };
   if (name === PAUSED_ISOLATION)
-    return [first, { ...companion, ...nodeSelection(nodes), kind: 'pause' }];
+    return [first, { ...companion, ...nodeSelection(fault.nodes), kind: 'pause' }];
   if (name !== DAMAGE_IN_OUTAGE) return [first];
   // The file is restored when the fault ends, so the first half provides the updates that it then lacks.
   const forNs = Math.ceil(fault.forNs / 2);
   const crash = { kind: 'kill', shape: 'all', atNs: fault.atNs + forNs, forNs } as const;
-  return [first, { ...companion, ...nodeSelection(allNodes), ...crash }];
+  return [first, { ...companion, ...nodeSelection(nodes), ...crash }];
 }

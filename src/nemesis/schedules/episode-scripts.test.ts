@@ -13,21 +13,23 @@ import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { listUntestedFaults } from '../../runner/run/results/untested-faults.ts';
 import { type Fault, restoresDefaults } from '../fault.ts';
+import { findActivity, findEpisode, findWait } from '../timing-access.ts';
 
 const LONG = { ...ETCD, timeLimitS: 600 };
 
 function listScripts(plan: Plan, action?: string): Fault[][] {
   const faults = listActions(plan).filter(
-    ({ episode }) => episode?.isScripted && (action ?? episode.action) === episode.action,
+    ({ part }) =>
+      part?.type === 'episode' && part.isScripted && (action ?? part.action) === part.action,
   );
-  return [...Map.groupBy(faults, ({ episode }) => episode?.number).values()];
+  return [...Map.groupBy(faults, (fault) => findEpisode(fault)?.number).values()];
 }
 
 describe('a plain run', () => {
   test('has each script once while the knobs are set, a restart, a disk error and a power loss', async () => {
     for (const plan of await planSeeds(ETCD)) {
       const scripts = listScripts(plan);
-      expect(scripts.map(([first]) => first?.episode?.action)).toEqual([
+      expect(scripts.map(([first]) => findEpisode(first!)?.action)).toEqual([
         'crash under large values',
         'catch-up',
         'disk error in maintenance',
@@ -75,7 +77,7 @@ describe('a plain run', () => {
     [{ nodes: 2 }, []],
   ])('with %j damages a file during a crash of all nodes by %j', async (flags, kinds) => {
     const { faults } = await planOne(flags);
-    const damage = faults.filter(({ episode }) => episode?.action.startsWith('file damage'));
+    const damage = faults.filter((fault) => findEpisode(fault)?.action.startsWith('file damage'));
     expect(damage.map(({ kind }) => kind)).toEqual(kinds);
   });
 
@@ -89,7 +91,7 @@ describe('a plain run', () => {
   test('without FUSE lists its disk faults as not tested', async () => {
     const capabilities = { ...SUPPORTED, disk: 'no FUSE', power: 'no FUSE' };
     const plan = await planOne(ETCD, undefined, { capabilities });
-    expect(plan.faults.filter(({ atStep }) => atStep)).toEqual([]);
+    expect(plan.faults.filter((fault) => findWait(fault, 'disk-operation'))).toEqual([]);
     const context = { runtime: 'process', capabilities, subject: { target: {} }, modes: [] };
     expect(listUntestedFaults(plan, [], context as never)).toContain('disk and power (no FUSE)');
   });
@@ -101,8 +103,11 @@ describe('a catch-up', () => {
       const events = listScripts(plan, 'catch-up')
         .slice(0, 6)
         .map((faults) => faults.at(-1) as Fault)
-        .map(({ atStep, maintenance, episode }) =>
-          atStep ? 'step' : (maintenance ?? (episode?.leaders ? 'leader' : 'restart')),
+        .map((fault) =>
+          findWait(fault, 'disk-operation')
+            ? 'step'
+            : (findActivity(fault, 'maintenance')?.name ??
+              (findWait(fault, 'leader') ? 'leader' : 'restart')),
         );
       expect(new Set(events)).toEqual(new Set(['step', 'defragment', 'leader', 'restart']));
     }
@@ -156,7 +161,7 @@ test.each([
     5,
   )) {
     const [[first] = []] = listScripts(plan);
-    expect([first?.episode?.action, listShapes([first as Fault])]).toEqual([action, [shape]]);
+    expect([findEpisode(first!)?.action, listShapes([first as Fault])]).toEqual([action, [shape]]);
   }
 });
 
@@ -175,5 +180,8 @@ test.each<[PlanRequest, object | undefined, (number | undefined)[]]>([
   [{ workload: 'watch' }, undefined, [undefined]],
 ])('with %j and %j, the large values have %j bytes', async (flags, target, sizes) => {
   const [[lag] = []] = listScripts(await planOne({ ...ETCD, ...flags }, target), 'catch-up');
-  expect([lag?.episode?.action, lag?.bulk?.valueBytes]).toEqual(['catch-up', ...sizes]);
+  expect([findEpisode(lag!)?.action, findActivity(lag!, 'large-values')?.valueBytes]).toEqual([
+    'catch-up',
+    ...sizes,
+  ]);
 });

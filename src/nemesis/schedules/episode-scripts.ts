@@ -7,7 +7,9 @@ import type { NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import { killsNodes } from '../constraints.ts';
 import { NEW_FILE } from '../disk-steps.ts';
-import type { Fault, FaultKind } from '../fault.ts';
+import { type Fault, type FaultKind, withHealing } from '../fault.ts';
+import type { Due, Trigger, Waits } from '../timing.ts';
+import { withMaintenance, withTrigger } from '../timing-access.ts';
 import { allowsShape, type FaultChoice } from '../nemesis.ts';
 import { retarget } from '../retarget.ts';
 import { drawFault } from './episode-faults.ts';
@@ -62,6 +64,8 @@ const DISK_ERRORS = ['full', 'eio'];
 const FAILED_DISK_NS = 1e9;
 /** The scripts set their own lengths. */
 const STYLE = { lengths: [1], strength: 1 };
+/** The script decides when such a fault occurs, so it raises the load but does not wait for it. */
+const AT_ONCE: Trigger = { type: 'busy', timeoutNs: 0 };
 const LAG_BYTES = 4e6;
 /** This outlasts the wait for a disk step. */
 const CRASH_BYTES = 16e6;
@@ -174,26 +178,22 @@ function drawCatchUp(
     for (const other of followers.slice(1)) enclose(drawOn(draw, other, stops, BRIEF), BRIEF);
   const first: Fault = {
     ...withoutRestartWait(lag),
-    ...planBulk(draw, LAG_BYTES),
-    ...(enclosed.length > 0 && { encloses: true }),
+    ...planLargeValues(draw, LAG_BYTES),
     forNs: endNs,
-    waitNs: 0,
+    waits: [AT_ONCE],
+    end: { type: enclosed.length > 0 ? 'enclosed' : 'duration' },
   };
   const events = drawEvents(draw, event, node, second)
     .slice(0, maxEvents)
-    .map(({ fault, seeksLeader }, i) => {
+    .map(({ fault, seeksLeader }) => {
       const atNs = endNs + fault.atNs;
       endNs = atNs + fault.forNs;
-      const repeat = i > 0 && ({ whileLagging: true } as const);
-      return {
-        fault: { waitNs: 0, ...fault, ...repeat, atNs },
-        ...(seeksLeader && { seeksLeader }),
-      };
+      return { fault: { ...fault, atNs }, ...(seeksLeader && { seeksLeader }) };
     });
   return [...[first, ...enclosed].map((fault) => ({ fault })), ...events];
 }
 
-/** Returns the second event and its repetitions. The `atNs` of each is its delay after the previous fault. */
+/** Returns the second event and its repetitions, which occur only while the node lags. The `atNs` of each is its delay after the previous fault. */
 function drawEvents(
   draw: Draw,
   event: Variant['event'],
@@ -205,23 +205,26 @@ function drawEvents(
   if (event === 'step') {
     const offset = random.below(STEP_STRIDE);
     return Array.from({ length: STEP_CRASHES }, (_, i) => {
-      const atStep = { inRecovery: true, skips: offset + i * STEP_STRIDE } as const;
-      return { fault: { ...drawOn(draw, node, ['kill'], BRIEF), atStep } };
+      const at = { inRecovery: true, skips: offset + i * STEP_STRIDE } as const;
+      const wait = { type: 'disk-operation', at, timeoutNs: 0 } as const;
+      const fault = drawOn(draw, node, ['kill'], BRIEF);
+      return { fault: withTrigger(fault, i === 0 ? wait : { ...wait, orSkip: true }) };
     });
   }
   const outages = select('kill', 'restart', 'partition');
   if (event === 'maintenance') {
     // The operation is repeated until the node serves an update, which shows that it has caught up.
-    const fault = { ...drawOn(draw, node, outages, BRIEF), ...awaitUpdate(draw), atNs: delayNs };
-    return [{ fault: { ...fault, maintenance: random.pick(maintenance) } }];
+    const fault = { ...awaitUpdate(drawOn(draw, node, outages, BRIEF), draw), atNs: delayNs };
+    return [{ fault: withMaintenance(fault, random.pick(maintenance)) }];
   }
   return Array.from({ length: TIMED_EVENTS }, (_, i): ScriptedFault => {
+    const waits: Waits = i === 0 ? [AT_ONCE] : [{ type: 'lagging' }, AT_ONCE];
     if (event === 'restart') {
       const fault = withoutRestartWait(drawOn(draw, node, ['restart'], BRIEF));
-      return { fault: { ...fault, atNs: delayNs * 2 ** i } };
+      return { fault: { ...fault, waits, atNs: delayNs * 2 ** i } };
     }
     const fault = drawOn(draw, fixedLeader ? (nodes[0] as NodeName) : other, outages, LAG);
-    const timing = { atNs: random.pick([0, delayNs]), recoveryNs: failoverNs };
+    const timing = { atNs: random.pick([0, delayNs]), due: afterRecovery(failoverNs), waits };
     return { fault: { ...fault, ...timing }, seeksLeader: true };
   });
 }
@@ -235,12 +238,14 @@ function drawBulkCrash(
 ): ScriptedFault {
   const { random, nodes, fixedLeader, scripts, failoverNs } = draw;
   const node = fixedLeader ? (nodes[0] as NodeName) : random.pick(nodes);
-  const fault = {
+  const fault: Fault = {
     ...drawShapeOn(draw, node, crash, BRIEF),
-    ...planBulk(draw, CRASH_BYTES),
+    ...planLargeValues(draw, CRASH_BYTES),
     atNs: turn * Math.ceil(BRIEF * failoverNs),
-    recoveryNs: WAIT_FAILOVERS * failoverNs,
-    ...(scripts?.seesSteps && { atStep: given({ step, stallMs: STALL_MS }) }),
+    due: afterRecovery(WAIT_FAILOVERS * failoverNs),
+    waits: scripts?.seesSteps
+      ? [{ type: 'disk-operation', at: given({ step, stallMs: STALL_MS }) }]
+      : [],
   };
   return { fault, seeksLeader: true };
 }
@@ -256,11 +261,12 @@ function drawFailedMaintenance(draw: Draw, maintenance: string, shape: string): 
   const error = retarget(drawFault(random, { kind: 'disk', shape }, STYLE, draw), node);
   const params = { ...error.params, ...(shape === 'full' && draw.external && { onGrowth: 1 }) };
   const atNs = Math.ceil(BRIEF * failoverNs);
+  const failure = { ...error, params, atNs, forNs: FAILED_DISK_NS };
   const isolation = { ...drawOn(draw, node, ['partition'], 0), forNs: atNs + FAILED_DISK_NS };
   return [
     // A node that is still recovering from an earlier fault would not perform the operation.
-    { fault: { ...isolation, ...awaitUpdate(draw), encloses: true } },
-    { fault: { ...error, params, atNs, forNs: FAILED_DISK_NS, waitNs: 0, maintenance } },
+    { fault: { ...awaitUpdate(isolation, draw), end: { type: 'enclosed' } } },
+    { fault: withTrigger(withMaintenance(failure, maintenance), AT_ONCE) },
   ];
 }
 
@@ -274,19 +280,24 @@ function drawShapeOn(draw: Draw, node: NodeName, shape: Shape, length: number): 
   return retarget({ ...fault, forNs: Math.ceil(length * draw.failoverNs) }, node);
 }
 
-/** Returns the fields that make a fault wait until its node serves an update. */
-function awaitUpdate({ triggers: [after], failoverNs }: Draw): Partial<Fault> {
-  const waitNs = WAIT_FAILOVERS * failoverNs;
-  return after === undefined ? { waitNs } : { waitNs, after, afterOnNode: true };
+/** Makes a fault wait until its node serves an update. */
+function awaitUpdate(fault: Fault, { triggers: [name], failoverNs }: Draw): Fault {
+  const timeoutNs = WAIT_FAILOVERS * failoverNs;
+  if (name === undefined) return withTrigger(fault, { type: 'busy', timeoutNs });
+  return withTrigger(fault, { type: 'operation', name, onNode: true, timeoutNs });
+}
+
+function afterRecovery(recoveryNs: number): Due {
+  return { type: 'after', sequence: 0, recoveryNs };
 }
 
 /** The next fault must find the node in its recovery. */
 function withoutRestartWait(fault: Fault): Fault {
-  return killsNodes(fault) ? { ...fault, awaitsRestart: false } : fault;
+  return killsNodes(fault) ? withHealing(fault, { awaitsRestart: false }) : fault;
 }
 
-function planBulk({ scripts }: Draw, bytes: number): Pick<Fault, 'bulk'> {
+function planLargeValues({ scripts }: Draw, bytes: number): Pick<Fault, 'during'> {
   return scripts?.valueBytes === undefined
     ? {}
-    : { bulk: { bytes, valueBytes: scripts.valueBytes } };
+    : { during: [{ type: 'large-values', bytes, valueBytes: scripts.valueBytes }] };
 }

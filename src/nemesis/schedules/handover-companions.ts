@@ -2,7 +2,8 @@
 import type { NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import { nodeSelection } from '../draw.ts';
-import type { Fault } from '../fault.ts';
+import type { Injection } from '../fault.ts';
+import type { DiskWritesWait, Timing } from '../timing.ts';
 import { type FaultKind, getSelector } from '../kinds.ts';
 import type { Selection } from '../selection.ts';
 import type { Move, Sides } from './handover-moves.ts';
@@ -23,7 +24,7 @@ interface Turn extends Sides {
   readonly forNs: number;
 }
 
-type Untimed = Omit<Fault, 'id' | 'atNs'>;
+type Untimed = Omit<Injection, 'id' | 'atNs'> & Partial<Pick<Timing, 'waits' | 'end'>>;
 
 /** A crash matters most if the node returns before the others have noticed. */
 const BRIEF_NS = 30e6;
@@ -92,17 +93,29 @@ export class Companions {
 
   /** Returns the crash of a move. If possible, the node also loses the write that it is about to sync. */
   #interrupt({ nextShared, forNs }: Turn, count: number): Untimed {
-    const crash = { ...nodeSelection([nextShared]), shape: 'one', forNs };
-    if (this.kinds.includes('power')) {
-      const afterWrites = { count, stallMs: MOVE_STALL_MS };
-      return { ...crash, kind: 'power', params: { trapped: 1 }, afterWrites };
-    }
+    const crash = {
+      ...nodeSelection([nextShared]),
+      shape: 'one',
+      forNs,
+      end: { type: 'crash' },
+    } as const;
+    const writes: DiskWritesWait = { type: 'disk-writes', count };
+    if (this.kinds.includes('power'))
+      return {
+        ...crash,
+        kind: 'power',
+        params: { trapped: 1 },
+        waits: [{ ...writes, stallMs: MOVE_STALL_MS }],
+      };
     if (this.#options.crashAll === 'disk') {
       const params = { delayMs: MOVE_STALL_MS };
-      return { ...crash, kind: 'disk', shape: 'lose-unsynced', params, afterWrites: { count } };
+      return { ...crash, kind: 'disk', shape: 'lose-unsynced', params, waits: [writes] };
     }
-    const afterWrites = { count: Math.max(1, count), delayNs: AFTER_WRITE_NS };
-    return { ...crash, kind: 'kill', afterWrites };
+    return {
+      ...crash,
+      kind: 'kill',
+      waits: [{ ...writes, count: Math.max(1, count), delayNs: AFTER_WRITE_NS }],
+    };
   }
 
   #chooseCrash(turn: Turn): Untimed | undefined {

@@ -1,12 +1,12 @@
 /** Chooses the membership changes of a run with handovers. */
 import type { NodeName } from '../../base/operation.ts';
 import { linkSelection, nodeSelection } from '../draw.ts';
-import type { Fault } from '../fault.ts';
-import type { Link, Selection } from '../selection.ts';
+import type { Fault, Injection } from '../fault.ts';
+import type { Link } from '../selection.ts';
 import type { Move, Sides } from './handover-moves.ts';
 
 /** A change whose `atNs` is relative to the start of its handover. */
-type Change = Omit<Fault, 'id' | 'forNs'> & Pick<Selection, 'forNs'>;
+type Change = Omit<Injection, 'id' | 'forNs'> & Partial<Pick<Fault, 'forNs' | 'waits'>>;
 
 /** Any delay makes a request wait until the partition is in force. */
 const AFTER_CUT_NS = 1e6;
@@ -27,7 +27,7 @@ export function listChanges(
     const recipients = [...connected, ...connected].toReversed();
     return [
       { ...nodeSelection([]), kind: 'member', shape: 'add', atNs: AFTER_CUT_NS },
-      { ...requestRemovals(recipients, cutOff.slice(0, 1)), afterTakeover: true },
+      { ...requestRemovals(recipients, cutOff.slice(0, 1)), waits: [{ type: 'takeover' }] },
     ];
   }
   // With this many fewer members, the nodes that are cut off would be a majority. The first ones are also cut off next,

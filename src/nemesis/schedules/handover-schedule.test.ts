@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { cases, TEST_SEED } from '../../base/cases.case.ts';
 import { random } from '../../base/random.ts';
 import { type Fault, sortByStart } from '../fault.ts';
+import { findHandover, findWait, isHandover } from '../timing-access.ts';
 import { formatSchedule } from '../fault-text.ts';
 import type { FaultKind } from '../kinds.ts';
 import { buildHandoverSchedule, type HandoverOptions } from './handover-schedule.ts';
@@ -30,7 +31,7 @@ function* drawSchedules(count = cases(100, 20), more: Partial<HandoverOptions> =
     };
     const period = { fromNs: 0, toNs: source.between(2, 60) * 1e9 };
     const { faults, sequences = [], coverage } = buildHandoverSchedule(source, period, options);
-    const handovers = faults.filter(({ handover }) => handover !== undefined);
+    const handovers = faults.filter(isHandover);
     yield { options, faults, handovers, sequences, coverage };
   }
 }
@@ -49,11 +50,9 @@ test('each handover cuts off a largest minority, and consecutive majorities shar
 
 test('the faults are in the order of their times, so that sorting keeps each companion with its handover', () => {
   for (const { faults } of drawSchedules(undefined, { changesMembers: true })) {
-    const sequence = faults.filter((fault) => fault.sequence !== undefined);
+    const sequence = faults.filter((fault) => fault.due.type !== 'time');
     const handovers = (list: readonly Fault[]) =>
-      sequence.map((fault) =>
-        list.slice(0, list.indexOf(fault) + 1).findLast((each) => each.handover),
-      );
+      sequence.map((fault) => list.slice(0, list.indexOf(fault) + 1).findLast(isHandover));
     expect(handovers(sortByStart(sequence))).toEqual(handovers(sequence));
   }
 });
@@ -65,7 +64,7 @@ test('the coverage includes each possible sequence in every round, and leaves ha
     const possible = sequences.flatMap(({ name, obstacle }) => (obstacle ? [] : name));
     const required = handovers.slice(0, coverage.handovers);
     for (const name of possible) {
-      const attempts = required.filter(({ handover }) => handover?.completes === name);
+      const attempts = required.filter((fault) => findHandover(fault)?.completes === name);
       expect(attempts.length).toBeGreaterThanOrEqual(options.rounds as number);
     }
     expect(handovers.length).toBeGreaterThan(coverage.handovers);
@@ -82,9 +81,9 @@ test('a move that swings back shares the same node again, and a crash hits the n
         (node) => ![i - 1, i].some((k) => handovers[k]?.nodes.includes(node)),
       );
     for (const [i, fault] of handovers.entries()) {
-      if (fault.handover?.completes) expect(findShared(i)).toEqual(findShared(i - 1));
+      if (findHandover(fault)?.completes) expect(findShared(i)).toEqual(findShared(i - 1));
       const next = faults[faults.indexOf(fault) + 1];
-      if (next?.afterWrites === undefined || i + 1 === handovers.length) continue;
+      if (!next || !findWait(next, 'disk-writes') || i + 1 === handovers.length) continue;
       expect(next.nodes).toEqual(findShared(i + 1));
       crashes += 1;
     }
@@ -109,7 +108,7 @@ test.each([
     ...durable,
     ...more,
   });
-  const crashes = faults.filter(({ afterWrites }) => afterWrites).map(({ kind }) => kind);
+  const crashes = faults.filter((fault) => findWait(fault, 'disk-writes')).map(({ kind }) => kind);
   const { obstacle } = sequences?.find(({ name }) => name === 'crash during elections') ?? {};
   expect([...new Set(crashes), ...(obstacle ? [obstacle] : [])]).toEqual([
     expect.stringContaining(expected),
@@ -130,11 +129,11 @@ test('without durable data, only nodes that are cut off are killed, and only if 
     for (const [i, { kind, nodes, params }] of faults.entries()) {
       expect(kind).not.toBe('disk');
       if (kind !== 'kill') continue;
-      expect(nodes).toEqual(faults.slice(0, i).findLast(({ handover }) => handover)?.nodes);
+      expect(nodes).toEqual(faults.slice(0, i).findLast(isHandover)?.nodes);
       expect(params['survivors']).toBe(1);
     }
-    for (const { handover } of handovers)
-      expect(handover?.awaitsCopies === true).toBe(options.data === 'memory');
+    for (const { end } of handovers)
+      expect(end.type === 'takeover' && end.awaitsCopies === true).toBe(options.data === 'memory');
   }
 });
 
@@ -158,8 +157,8 @@ test('a run of eight hours has a bounded number of handovers, which suffice howe
     { fromNs: 0, toNs },
     { ...fast, kinds: ['partition'] },
   );
-  const handovers = faults.flatMap(({ handover, forNs }) =>
-    handover ? { ...handover, forNs } : [],
+  const handovers = faults.flatMap(({ end, forNs }) =>
+    end.type === 'takeover' ? { ...end, forNs } : [],
   );
   expect(handovers.length).toBeLessThanOrEqual(30_000);
   expect(handovers.reduce((ns, { minNs }) => ns + minNs, 0)).toBeGreaterThan(0.99 * toNs);
@@ -179,7 +178,7 @@ describe('the membership', () => {
 
   /** Returns each handover of the first membership changes with its companions, and then the next handover. */
   function listChanges(faults: readonly Fault[]): Fault[][] {
-    const starts = faults.flatMap(({ handover }, i) => (handover ? i : []));
+    const starts = faults.flatMap((fault, i) => (isHandover(fault) ? i : []));
     const groups = starts.map((start, i) => faults.slice(start, starts[i + 1]));
     const first = groups.findIndex((group) => group.some(({ kind }) => kind === 'member'));
     return groups.slice(first, first + 4);
@@ -198,17 +197,16 @@ describe('the membership', () => {
       expect(options.replicas.length - requests.nodes.length).toBe(2 * cutOff.length - 1);
 
       const removal = find(replace, 'remove');
-      expect([find(replace, 'add').afterTakeover, removal.afterTakeover]).toEqual([
-        undefined,
-        true,
-      ]);
+      expect([find(replace, 'add').waits, removal.waits]).toEqual([[], [{ type: 'takeover' }]]);
       expect(replace[0]!.nodes).toContain(removal.nodes[0]);
       expect(requests.nodes).toContain(removal.nodes[0]);
 
       const [killed] = crash.find(({ kind }) => kind === 'kill')!.nodes;
       expect(listRecipients(removal)).toContain(killed);
       expect(crash[0]!.nodes).not.toContain(killed);
-      const waits = [shrink, replace, crash, next].map(([first]) => first!.handover!.settleNs);
+      const waits = [shrink, replace, crash, next].map(
+        ([first]) => findWait(first!, 'settled')?.timeoutNs,
+      );
       expect(waits).toEqual([undefined, undefined, undefined, 0]);
     }
   });
@@ -218,14 +216,14 @@ describe('the membership', () => {
     for (const { faults } of drawSchedules(10, undeclared)) {
       const [shrink = [], replace = [], next = []] = listChanges(faults);
       expect([...shrink, ...replace].map(({ kind }) => kind)).not.toContain('kill');
-      expect(next[0]?.handover?.settleNs).toBe(0);
+      expect(findWait(next[0]!, 'settled')?.timeoutNs).toBe(0);
     }
   });
 
   test('is changed within the first ten handovers of a run with a time limit', () => {
     for (const { handovers } of drawSchedules(undefined, { ...DURABLE, rounds: undefined })) {
       if (handovers.length < 10) continue;
-      const completed = handovers.slice(0, 10).map(({ handover }) => handover?.completes);
+      const completed = handovers.slice(0, 10).map((fault) => findHandover(fault)?.completes);
       expect(completed).toContain('removals by a deposed leader');
       expect(completed).toContain('crash after a membership change');
     }
@@ -236,7 +234,7 @@ test('a run with episodes attempts each possible sequence once', () => {
   const plain = { changesMembers: true, rounds: 2, hasEpisodes: true } as const;
   for (const { handovers, sequences, coverage } of drawSchedules(20, plain)) {
     const required = handovers.slice(0, coverage!.handovers);
-    expect(required.flatMap(({ handover }) => handover!.completes ?? []).toSorted()).toEqual(
+    expect(required.flatMap((fault) => findHandover(fault)?.completes ?? []).toSorted()).toEqual(
       sequences.flatMap(({ name, obstacle }) => (obstacle ? [] : name)).toSorted(),
     );
   }

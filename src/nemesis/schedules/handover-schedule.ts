@@ -12,11 +12,12 @@ import { allLinks, cut, inOrder, linkSelection } from '../draw.ts';
 import {
   type CoverageGoal,
   type Fault,
-  type Handover,
   HANDOVER_SEQUENCE,
   type MoveSequence,
   type Schedule,
 } from '../fault.ts';
+import { type Due, ON_SCHEDULE, type Takeover } from '../timing.ts';
+import { withSequence } from '../timing-access.ts';
 import type { FaultKind } from '../kinds.ts';
 import { type CompanionOptions, Companions } from './handover-companions.ts';
 import { listChanges } from './handover-members.ts';
@@ -146,6 +147,7 @@ export function buildHandoverSchedule(
     atNs: number,
     endNs: number,
   ): Fault => ({
+    ...ON_SCHEDULE,
     ...linkSelection(allLinks(options.replicas)),
     id: 0,
     kind,
@@ -153,7 +155,7 @@ export function buildHandoverSchedule(
     params: { ...params, seed: random.next() },
     atNs,
     forNs: endNs - atNs,
-    ...(endNs === backgroundNs && options.rounds !== undefined && { untilLast: true }),
+    end: { type: endNs === backgroundNs && options.rounds !== undefined ? 'last' : 'duration' },
   });
   // A copy of a message may then arrive after its sender has been deposed.
   const staleMs = Math.round((2 * options.failoverNs) / 1e6);
@@ -173,7 +175,9 @@ export function buildHandoverSchedule(
   const faults = [
     ...(hasMessages ? messages : []),
     ...(options.delaysLinks ? [delay] : []),
-    ...preceding.map((fault) => ({ ...fault, id: 0, atNs: startNs, sequence: HANDOVER_SEQUENCE })),
+    ...preceding.map((fault) =>
+      withSequence({ ...ON_SCHEDULE, ...fault, id: 0, atNs: startNs }, HANDOVER_SEQUENCE),
+    ),
     ...handovers,
   ];
   return { faults, sequences, ...given({ coverage }) };
@@ -241,10 +245,10 @@ function drawHandovers(
     // A complete handover makes up for the brief ones after it, so that a fast system does not run out of handovers.
     const briefs = moves.slice(i + 1, i + ROUND_MOVES).findIndex((next) => !isBrief(next));
     const leastNs = Math.max(minNs, (1 + briefs) * stepNs, i === longIndex ? longNs : 0);
-    const handover: Handover = {
-      ...describeMove(random, move, leastNs, options),
-      ...(hasChangedMembers(moves[i - 1]) && !hasChangedMembers(move) && { settleNs: 0 }),
-    };
+    const end = describeTakeover(random, move, leastNs, options);
+    const quorumNs = options.dynamicQuorum ? planSettleNs(failoverNs) : undefined;
+    // After membership changes, it suffices that the original members are restored.
+    const timeoutNs = hasChangedMembers(moves[i - 1]) && !hasChangedMembers(move) ? 0 : quorumNs;
     const usualNs = Math.min(
       Math.max(limitNs, Math.round(leastNs + failoverNs)),
       i < required ? shareNs : Infinity,
@@ -253,7 +257,6 @@ function drawHandovers(
     const timing = {
       id: 0,
       atNs: fromNs + i * stepNs,
-      sequence: HANDOVER_SEQUENCE,
       ...(i >= required && { deadlineNs: coverage?.limitNs ?? endNs }),
     };
     const partition = {
@@ -271,12 +274,24 @@ function drawHandovers(
         .map((fault) => ({ ...fault, atNs: fault.kind === 'pause' ? pauseNs : 0 })),
       ...listChanges(move, sides[i] as Sides, replicas),
     ].map((fault): Fault => {
-      return { forNs, ...fault, ...timing, atNs: timing.atNs + fault.atNs, accompanies: true };
+      const due: Due = { type: 'with', sequence: HANDOVER_SEQUENCE };
+      return { ...ON_SCHEDULE, forNs, ...fault, ...timing, atNs: timing.atNs + fault.atNs, due };
     });
-    return [
-      { ...partition, ...timing, forNs, handover, ...(i >= required && { recoveryNs: limitNs }) },
-      ...accompanying,
-    ];
+    const handover: Fault = {
+      ...partition,
+      ...timing,
+      forNs,
+      due: {
+        type: 'after',
+        sequence: HANDOVER_SEQUENCE,
+        ...(i >= required && { recoveryNs: limitNs }),
+      },
+      waits:
+        timeoutNs === undefined ? [] : [{ type: 'settled', timeoutNs, fallbackNs: end.holdNs }],
+      end,
+      part: { type: 'handover', ...given({ floods: move.floods, completes: move.completes }) },
+    };
+    return [handover, ...accompanying];
   });
   return { handovers, coverage };
 }
@@ -294,14 +309,15 @@ function drawRequiredMoves(
   return listMoves(addMemberChanges(names, sequences));
 }
 
-function describeMove(
+function describeTakeover(
   random: Random,
   move: Move,
   leastNs: number,
-  { failoverNs, data, awaitsRead, dynamicQuorum }: HandoverOptions,
-): Handover {
+  { failoverNs, data, awaitsRead }: HandoverOptions,
+): Takeover {
   const toNs = (failovers: number): number => Math.round(failovers * failoverNs);
   return {
+    type: 'takeover',
     // After a single update, the nodes that are cut off can have the longer logs.
     updates: move.updates === 'none' ? 0 : 1,
     ...(move.updates === 'many' && {
@@ -312,7 +328,6 @@ function describeMove(
     ...(data === 'memory' && { awaitsCopies: true }),
     minNs: leastNs,
     holdNs: toNs(HOLD_FAILOVERS),
-    ...(dynamicQuorum && { settleNs: planSettleNs(failoverNs) }),
     ...(isBrief(move) && { minNs: 0, maxNs: toNs(BRIEF_FAILOVERS) }),
     ...(move.changes && { minNs: toNs(COMMIT_FAILOVERS), maxNs: toNs(MAX_FAILOVERS) }),
     // The updates let the changes commit, and then move them from the log into a snapshot.
@@ -321,7 +336,6 @@ function describeMove(
       updatesNs: toNs(COMMIT_FAILOVERS),
     }),
     ...(move.crashesShared && { maxNs: toNs(REELECTION_FAILOVERS) }),
-    ...given({ floods: move.floods, completes: move.completes }),
   };
 }
 

@@ -7,7 +7,8 @@
 import type { NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import { allLinks, linkSelection } from '../draw.ts';
-import type { Fault, MessageTrigger, MessageTypes } from '../fault.ts';
+import type { Fault, MessageTypes } from '../fault.ts';
+import { type Due, type MessageTrigger, type MessageWait, ON_SCHEDULE } from '../timing.ts';
 import { getSelector } from '../kinds.ts';
 import { allowsShape, type FaultChoice } from '../nemesis.ts';
 import type { Selection } from '../selection.ts';
@@ -65,7 +66,9 @@ function drawLoss(
 ): Fault[] {
   if (!allowsShape(choices, LOSE) || random.chance(1, 3)) return [];
   const params = { percent: random.between(15, 35), seed: random.next() };
-  return [{ ...LOSE, ...linkSelection(allLinks(nodes)), id: 0, atNs: 0, forNs, params }];
+  return [
+    { ...ON_SCHEDULE, ...LOSE, ...linkSelection(allLinks(nodes)), id: 0, atNs: 0, forNs, params },
+  ];
 }
 
 /**
@@ -88,8 +91,8 @@ function drawChain(
     .pick([[ISOLATE], [ISOLATE], partitions, [PAUSE], [PAUSE], [ISOLATE, PAUSE]])
     .filter((shape) => allowsShape(choices, shape));
   if (shapes.length === 0) return [];
-  const onMessage = drawTrigger(random, messageTypes);
-  const otherEnd = onMessage.target === 'sender' ? 'receiver' : 'sender';
+  const message = drawTrigger(random, messageTypes);
+  const otherEnd = message.target === 'sender' ? 'receiver' : 'sender';
   const hasKills = random.chance(1, 2) && allowsShape(choices, KILL);
   const lengthNs = Math.round(failoverNs * random.pick([1.2, 1.6]));
   const meanDelayNs = failoverNs * random.pick([0.05, 0.2, 0.5]);
@@ -103,6 +106,7 @@ function drawChain(
   ) {
     const shape = random.pick(shapes);
     const fault = {
+      ...ON_SCHEDULE,
       ...shape,
       ...select(shape),
       id: 0,
@@ -114,19 +118,21 @@ function drawChain(
       chain.push(fault);
       continue;
     }
-    const preemptsAfterNs = Math.round((meanDelayNs * random.between(0, 200)) / 100);
-    const timing = { preemptsAfterNs, waitNs: lengthNs - preemptsAfterNs };
-    chain.push({ ...fault, ...timing, onMessage });
+    const afterNs = Math.round((meanDelayNs * random.between(0, 200)) / 100);
+    const due: Due = { type: 'preempting', sequence: 0, afterNs };
+    const wait: MessageWait = { type: 'message', message, timeoutNs: lengthNs - afterNs };
+    chain.push({ ...fault, due, waits: [wait] });
     if (hasKills)
       kills.push({
+        ...ON_SCHEDULE,
         ...KILL,
         ...select(KILL),
         ...(durable && { params: { survivors: 0 } }),
-        ...timing,
         id: 0,
-        atNs: kills.length === 0 ? (chain[0] as Fault).atNs + preemptsAfterNs : atNs,
+        atNs: kills.length === 0 ? (chain[0] as Fault).atNs + afterNs : atNs,
         forNs: Math.min(KILL_NS, durationNs - atNs),
-        onMessage: { ...onMessage, target: otherEnd },
+        due,
+        waits: [{ ...wait, message: { ...message, target: otherEnd } }],
       });
   }
   return [chain, kills];
@@ -157,6 +163,7 @@ function drawSelectiveLosses(
     const periodNs = Math.ceil(failoverNs * random.pick([0.4, 1.2]));
     // Some periods have no loss, so that the cluster still makes progress.
     return Array.from({ length: Math.ceil(durationNs / periodNs) }, (_, i) => ({
+      ...ON_SCHEDULE,
       ...LOSE,
       ...linkSelection(allLinks(nodes)),
       id: 0,
@@ -185,6 +192,7 @@ function drawDuplicates(
   const messageTypes = [...requests, ...recovery];
   return [
     {
+      ...ON_SCHEDULE,
       ...REPEAT,
       ...linkSelection(allLinks(nodes)),
       id: 0,

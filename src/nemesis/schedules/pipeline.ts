@@ -1,13 +1,22 @@
 /** Draws a schedule: the phases and the user's nemeses produce the faults, and the same steps then finish them all. */
 import type { OpName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
-import { type Fault, type Nemesis, numberFaults, type Schedule, sortByStart } from '../fault.ts';
+import { type Fault, numberFaults, type Schedule, sortByStart } from '../fault.ts';
+import {
+  findRecoveryNs,
+  findTrigger,
+  findWait,
+  isCompanion,
+  withMaintenance,
+  withTrigger,
+} from '../timing-access.ts';
+import type { Nemesis } from '../custom-schedule.ts';
 import { makeAdaptive } from './adaptive-schedule.ts';
 import { DEFAULT_SCHEDULE_NS, drawPhases, type Phases } from './phases.ts';
 import { addUpgradeSteps, type UpgradeOptions } from './upgrade-schedule.ts';
 
 export interface ScheduleSpec extends Phases {
-  readonly nemeses: readonly Nemesis[];
+  readonly nemeses: readonly Nemesis<Fault>[];
   readonly adaptive: boolean;
   /** The operation that every fault waits for. */
   readonly after: OpName | undefined;
@@ -23,7 +32,7 @@ export function drawSchedule(random: Random, spec: ScheduleSpec): Omit<Schedule,
   faults = [...damageOneMinority(faults), ...drawCustom(random.split('faults'), spec)];
   const shortensGaps = system.durable && system.intervalNs === undefined;
   if (spec.adaptive) faults = makeAdaptive(random.split('adaptive'), faults, shortensGaps);
-  faults = sortByStart([...first, ...faults.map((fault) => withTrigger(fault, spec))]);
+  faults = sortByStart([...first, ...faults.map((fault) => awaitOperation(fault, spec))]);
   if (upgrade !== undefined) faults = addUpgradeSteps(faults, upgrade);
   return { ...rest, faults: numberFaults(faults) };
 }
@@ -41,12 +50,10 @@ function addMaintenance(
   names: readonly string[],
 ): Fault[] {
   return faults.map((fault) => {
-    const { atStep, accompanies } = fault;
+    const at = findWait(fault, 'disk-operation')?.at;
     const isSuitable =
-      names.length > 0 && !accompanies && !atStep?.inRecovery && atStep?.step === undefined;
-    return isSuitable && random.chance(1, 2)
-      ? { ...fault, maintenance: random.pick(names) }
-      : fault;
+      names.length > 0 && !isCompanion(fault) && !at?.inRecovery && at?.step === undefined;
+    return isSuitable && random.chance(1, 2) ? withMaintenance(fault, random.pick(names)) : fault;
   });
 }
 
@@ -61,9 +68,15 @@ function drawCustom(random: Random, spec: ScheduleSpec): Fault[] {
   });
 }
 
-function withTrigger(fault: Fault, { after, adaptive }: ScheduleSpec): Fault {
-  if (after === undefined || fault.atStep !== undefined || fault.accompanies) return fault;
+/** Implements `--nemesis-after`. A fault that waits for its disk or for another fault keeps that trigger. */
+function awaitOperation(fault: Fault, { after, adaptive }: ScheduleSpec): Fault {
+  if (after === undefined || isCompanion(fault)) return fault;
+  const trigger = findTrigger(fault) ?? { type: 'busy', timeoutNs: 0 };
+  if (trigger.type !== 'busy' && trigger.type !== 'operation' && trigger.type !== 'message')
+    return fault;
   // A fault waits for its own length, which an adaptive schedule has no need to keep.
-  const waitNs = (adaptive && fault.recoveryNs) || fault.forNs;
-  return { ...fault, after, waitNs: Math.max(fault.waitNs ?? 0, waitNs) };
+  const timeoutNs = Math.max(trigger.timeoutNs, (adaptive && findRecoveryNs(fault)) || fault.forNs);
+  return trigger.type === 'message'
+    ? withTrigger(fault, { ...trigger, orOperation: after, timeoutNs })
+    : withTrigger(fault, { ...trigger, type: 'operation', name: after, timeoutNs });
 }

@@ -7,13 +7,14 @@ import type { Random } from '../../base/random.ts';
 import { REJOIN_NS } from '../constraints.ts';
 import { ANY_SYNC, type StepTrigger } from '../disk-steps.ts';
 import type { Fault, FaultKind } from '../fault.ts';
+import { ON_SCHEDULE } from '../timing.ts';
 import { listDataNodes } from '../groups.ts';
 import { allowsShape, type FaultChoice } from '../nemesis.ts';
 import { type EpisodeOptions, WAIT_FAILOVERS } from './episode-options.ts';
 
 interface Crash {
   readonly kind: FaultKind;
-  readonly atStep: StepTrigger;
+  readonly at: StepTrigger;
 }
 
 const DEFAULT_CHAINS = 6;
@@ -29,8 +30,8 @@ const EXPOSURE_MS = 400;
  * that file is the last moment at which a power loss can discard it.
  */
 const UNSYNCED_RECOVERY: readonly Crash[] = [
-  { kind: 'kill', atStep: { step: ANY_SYNC } },
-  { kind: 'power', atStep: { step: ANY_SYNC, sameFile: true, stallMs: EXPOSURE_MS } },
+  { kind: 'kill', at: { step: ANY_SYNC } },
+  { kind: 'power', at: { step: ANY_SYNC, sameFile: true, stallMs: EXPOSURE_MS } },
 ];
 
 /**
@@ -50,7 +51,7 @@ export function buildStepSchedule(
   for (let chain = 0; durationNs ? atNs < durationNs : chain < DEFAULT_CHAINS; chain++) {
     for (const [i, fault] of drawStepChain(random, choices, options).entries()) {
       const recovery = i === 0 && { recoveryNs: WAIT_FAILOVERS * failoverNs };
-      faults.push({ ...fault, ...recovery, atNs, sequence: 1 });
+      faults.push({ ...fault, atNs, due: { type: 'after', sequence: 1, ...recovery } });
       atNs += fault.forNs;
     }
     atNs += gapNs;
@@ -68,15 +69,15 @@ export function drawStepChain(
   const node = random.pick(candidates);
   const group = services?.groups.find((each) => each.includes(node)) ?? nodes;
   const peers = group.filter((each) => each !== node && candidates.includes(each));
-  return drawCrashes(random, choices).map((crash, i) => {
-    const fault = drawFault(random, crash, choices, [node, ...peers], options);
-    return i === 0 ? fault : { ...fault, atStep: { ...fault.atStep, inRecovery: true } };
+  return drawCrashes(random, choices).map(({ kind, at }, i) => {
+    const crash = { kind, at: i === 0 ? at : ({ ...at, inRecovery: true } as const) };
+    return drawFault(random, crash, choices, [node, ...peers], options);
   });
 }
 
 function drawCrashes(random: Random, choices: readonly FaultChoice[]): Crash[] {
   const drawAny = (length: number): Crash[] =>
-    Array.from({ length }, () => ({ kind: random.pick(choices).kind, atStep: {} }));
+    Array.from({ length }, () => ({ kind: random.pick(choices).kind, at: {} }));
   return choices.length > 1 && random.chance(1, 2)
     ? [...drawAny(random.below(2)), ...UNSYNCED_RECOVERY]
     : drawAny(random.between(1, 3));
@@ -85,7 +86,7 @@ function drawCrashes(random: Random, choices: readonly FaultChoice[]): Crash[] {
 /** The first of `nodes` takes the step. */
 function drawFault(
   random: Random,
-  { kind, atStep }: Crash,
+  { kind, at }: Crash,
   choices: readonly FaultChoice[],
   nodes: readonly NodeName[],
   { failoverNs, durable }: EpisodeOptions,
@@ -95,9 +96,10 @@ function drawFault(
     allowsShape(choices, { kind, shape: 'all' }) &&
     (nodes.length === 1 ||
       !allowsShape(choices, { kind, shape: 'one' }) ||
-      (kind === 'power' && atStep.step === undefined && random.chance(1, 4)));
-  const isTorn = kind === 'power' && !atStep.sameFile && random.chance(1, 2);
+      (kind === 'power' && at.step === undefined && random.chance(1, 4)));
+  const isTorn = kind === 'power' && !at.sameFile && random.chance(1, 2);
   return {
+    ...ON_SCHEDULE,
     id: 0,
     kind,
     shape: affectsAll ? 'all' : 'one',
@@ -106,6 +108,6 @@ function drawFault(
     nodes: affectsAll ? nodes : nodes.slice(0, 1),
     links: [],
     params: { ...(isTorn && { torn: 1, seed: random.next() }), ...(!durable && { survivors: 1 }) },
-    atStep: { stallMs: random.pick(STALLS_MS), ...atStep },
+    waits: [{ type: 'disk-operation', at: { stallMs: random.pick(STALLS_MS), ...at } }],
   };
 }

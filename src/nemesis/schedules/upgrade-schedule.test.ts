@@ -20,7 +20,7 @@ test('upgrades each node once, keeps every fault in order, and overlaps nothing'
     );
     for (const [i, fault] of schedule.entries()) {
       const { atNs = 0, forNs = 0 } = schedule[i - 1] ?? {};
-      expect(fault).toMatchObject({ sequence: 0 });
+      expect(fault).toMatchObject({ due: { type: 'after', sequence: 0 } });
       expect(fault.atNs).toBeGreaterThan(atNs + forNs);
     }
     // Every mix of the builds gets a fault, if there are enough.

@@ -1,6 +1,8 @@
 /** Builds the schedules whose faults wait for each other: rolling upgrades, and runs on Kubernetes. */
 import type { NodeName } from '../../base/operation.ts';
 import type { Fault } from '../fault.ts';
+import { type Due, ON_SCHEDULE } from '../timing.ts';
+import { withSequence } from '../timing-access.ts';
 
 export interface UpgradeOptions {
   /** The nodes, in the order of their upgrades. */
@@ -16,8 +18,8 @@ const MIN_GAP_NS = 500e6;
 const DOWN_NS = 300e6;
 /** How long a new build must keep running at least. One that cannot read the old data usually exits sooner. */
 const MIN_WATCH_MS = 2_000;
-/** How long a step waits for the clients to be served again after the previous fault. */
-const RECOVERY_NS = 10e9;
+/** A step waits for the clients to be served again after the previous fault. */
+const AFTER_RECOVERY: Due = { type: 'after', sequence: 0, recoveryNs: 10e9 };
 
 /**
  * Returns the faults and one step for each node, as a single sequence. A step takes as long as the node needs to
@@ -28,11 +30,8 @@ export function addUpgradeSteps(
   faults: readonly Fault[],
   { nodes, failoverMs = 0, leaderLast }: UpgradeOptions,
 ): Fault[] {
-  const params = {
-    watchMs: Math.max(MIN_WATCH_MS, failoverMs),
-    ...(leaderLast && nodes.length > 1 && { leaderLast: 1 }),
-  };
   const steps = nodes.map((node): Fault => ({
+    ...ON_SCHEDULE,
     id: 0,
     kind: 'upgrade',
     shape: '',
@@ -40,8 +39,9 @@ export function addUpgradeSteps(
     forNs: DOWN_NS,
     nodes: [node],
     links: [],
-    params,
-    recoveryNs: RECOVERY_NS,
+    params: { watchMs: Math.max(MIN_WATCH_MS, failoverMs) },
+    due: AFTER_RECOVERY,
+    waits: leaderLast && nodes.length > 1 ? [{ type: 'follower' }] : [],
   }));
   // One fault follows the last step, if there are enough.
   const mixed =
@@ -54,18 +54,19 @@ export function addUpgradeSteps(
 
 /** Lets the clients be served between faults. A Service reaches a new pod only some time after the pod is ready. */
 export function separateFaults(faults: readonly Fault[]): Fault[] {
-  const order = faults.map((fault) => ({ ...fault, recoveryNs: RECOVERY_NS }));
+  const order = faults.map((fault) => ({ ...fault, due: AFTER_RECOVERY }));
   return toSequence(order, faults, WARM_UP_NS);
 }
 
 /** Makes each fault wait until the previous one has been healed. Each keeps the gap that it has in `faults`. */
 function toSequence(order: readonly Fault[], faults: readonly Fault[], minGapNs: number): Fault[] {
   let endNs = WARM_UP_NS - minGapNs;
-  return order.map(({ preemptsAfterNs: _, ...fault }) => {
+  return order.map((fault) => {
     const previous = faults.findLast(({ atNs }) => atNs < fault.atNs);
     const gapNs = previous === undefined ? 0 : fault.atNs - previous.atNs - previous.forNs;
     const atNs = endNs + Math.max(minGapNs, gapNs);
     endNs = atNs + fault.forNs;
-    return { ...fault, atNs, sequence: 0 };
+    const due = fault.due.type === 'preempting' ? ON_SCHEDULE.due : fault.due;
+    return withSequence({ ...fault, atNs, due }, 0);
   });
 }

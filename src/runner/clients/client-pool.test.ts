@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
 import type { Fault } from '../../nemesis/fault.ts';
+import { ON_SCHEDULE } from '../../nemesis/timing.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { openRecorder, type Recorder } from '../../history/recorder.ts';
 import { ClientPool, type ClientPoolOptions } from './client-pool.ts';
@@ -189,6 +190,7 @@ describe('closed-loop client pool', () => {
 
 describe('bursts', () => {
   const faults: Fault[] = [1e9, 3e9, 5e9].map((atNs, i) => ({
+    ...ON_SCHEDULE,
     id: i + 1,
     kind: 'pause',
     shape: 'one',

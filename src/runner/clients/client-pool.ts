@@ -7,6 +7,7 @@ import { isRefusal } from '../../base/outcomes.ts';
 import type { Random } from '../../base/random.ts';
 import { TimerSet } from '../../base/timer-set.ts';
 import type { Fault } from '../../nemesis/fault.ts';
+import { isInEpisode } from '../../nemesis/timing-access.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Recorder } from '../../history/recorder.ts';
 import { EpisodeLoad, type EpisodeSchedule } from './episode-load.ts';
@@ -326,9 +327,9 @@ export class ClientPool<S = unknown> implements WorkerPool {
   }
 
   /** A later update of its key would hide one that the fault has lost. The handovers have a load that does this itself. */
-  #renewKeys({ episode }: Fault): void {
+  #renewKeys(fault: Fault): void {
     const { isSteered, hasHandovers, keys, slots, operations } = this.#options;
-    if (!isSteered || operations !== undefined || (hasHandovers && !episode)) return;
+    if (!isSteered || operations !== undefined || (hasHandovers && !isInEpisode(fault))) return;
     for (let i = 0; i < Math.min(slots, MAX_RENEWED_KEYS); i++)
       if (this.#renewals.chance(1, 2)) keys.renew(keys.pickSlot(this.#renewals));
   }

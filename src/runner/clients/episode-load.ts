@@ -7,6 +7,7 @@ import type { NodeName, Op, OpName, Outcome } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Fault } from '../../nemesis/fault.ts';
+import { isInEpisode } from '../../nemesis/timing-access.ts';
 import type { KeyPool } from './key-pool.ts';
 import type { FaultPhase, Pacer, PacerContext } from './pacers.ts';
 import type { Worker } from './worker.ts';
@@ -81,7 +82,7 @@ export class EpisodeLoad implements Pacer {
 
   onFault(fault: Fault, nodes: readonly NodeName[], phase: FaultPhase): void {
     const { handovers, endNs, hasDeadline } = this.#options;
-    if (fault.episode === undefined) return handovers?.onFault?.(fault, nodes, phase);
+    if (!isInEpisode(fault)) return handovers?.onFault?.(fault, nodes, phase);
     const reachedNs = hasDeadline && handovers === undefined ? this.#pool.nowNs() : fault.atNs;
     this.#leftNs = Math.max(fault.forNs, endNs - reachedNs);
     if (!this.#hasBegun) this.#begin();

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import type { HistoryEvent } from '../../history/event.ts';
-import type { Handover } from '../../nemesis/fault.ts';
+import type { Takeover } from '../../nemesis/timing.ts';
 import {
+  SETTLED,
   ElectingMap,
   ELECTION_NS,
   INJECTION_NS,
@@ -17,7 +18,7 @@ const isUpdate = ({ type, f }: HistoryEvent): boolean => type === 'ok' && f !== 
 const isRead = ({ type, f }: HistoryEvent): boolean => type === 'invoke' && f === 'read';
 
 /** Returns the clients' events before and during each handover. */
-async function run(handover: Partial<Handover>, keys: number) {
+async function run(handover: Partial<Takeover>, keys: number) {
   const plan = planWithHandovers(listHandovers(HANDOVERS, handover), keys);
   const { record, history } = await runPlan(plan, new ElectingMap());
   const events = history.events.filter(({ node }) => node !== undefined) as HistoryEvent[];
@@ -117,7 +118,7 @@ test('the operations last for all handovers, and the rest are spent soon afterwa
 });
 
 test('with a dynamic quorum, a node gets updates again once its partition has healed', async () => {
-  const plan = planWithHandovers(listHandovers(HANDOVERS, { settleNs: 30e9 }));
+  const plan = planWithHandovers(listHandovers(HANDOVERS, {}, SETTLED));
   const { record, history } = await runPlan(plan, new ElectingMap());
   const updates = (history.events as HistoryEvent[]).filter(isUpdate);
   const rejoined = record.faults.slice(0, -1).filter(({ nodes, stopNs = NaN }, i) => {

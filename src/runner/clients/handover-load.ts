@@ -11,7 +11,9 @@ import { isResponse } from '../../base/outcomes.ts';
 import type { Random } from '../../base/random.ts';
 import type { System } from '../../cluster/system.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import type { Fault, Handover } from '../../nemesis/fault.ts';
+import type { Fault } from '../../nemesis/fault.ts';
+import type { Takeover } from '../../nemesis/timing.ts';
+import { findHandover, findWait } from '../../nemesis/timing-access.ts';
 import type { KeyPool } from './key-pool.ts';
 import { FOLLOWER_INTERVAL_NS, type LeaderSearch } from './leader-search.ts';
 import type { FaultPhase, Pacer } from './pacers.ts';
@@ -89,7 +91,8 @@ export class HandoverLoad implements Pacer {
   #burst = new Set<Worker>();
   #hotSlots: readonly number[] = [];
   #cutOff: readonly NodeName[] = [];
-  #handover: Handover | undefined;
+  #takeover: Takeover | undefined;
+  #floods = false;
   #awaitsUpdate = false;
   #hasBlockedAllWriters = false;
   #isFinishing = false;
@@ -126,27 +129,30 @@ export class HandoverLoad implements Pacer {
     if (this.#cancelTick === undefined) return;
     this.#isFinishing = true;
     this.#cutOff = [];
-    this.#handover = undefined;
+    this.#takeover = undefined;
+    this.#floods = false;
     this.#awaitsUpdate = false;
   }
 
-  onFault({ handover }: Fault, nodes: readonly NodeName[], phase: FaultPhase): void {
-    if (handover === undefined || this.#cancelTick === undefined) return;
-    if (phase === 'start') return this.#handOver(nodes, handover);
+  onFault(fault: Fault, nodes: readonly NodeName[], phase: FaultPhase): void {
+    const { end } = fault;
+    if (end.type !== 'takeover' || this.#cancelTick === undefined) return;
+    if (phase === 'start') return this.#handOver(nodes, end, findHandover(fault)?.floods === true);
     // If only the leader serves and no other node has replaced it, the load must return to it after its partition. With a
     // dynamic quorum, the network stays healed for a while, and the nodes that were cut off may have the only clients.
-    const returns = this.#options.search !== undefined || handover.settleNs !== undefined;
-    if (returns && handover === this.#handover) this.#cutOff = [];
+    const returns = this.#options.search !== undefined || findWait(fault, 'settled') !== undefined;
+    if (returns && end === this.#takeover) this.#cutOff = [];
   }
 
-  #handOver(cutOff: readonly NodeName[], handover: Handover): void {
+  #handOver(cutOff: readonly NodeName[], takeover: Takeover, floods: boolean): void {
     const { keys, random, search } = this.#options;
     // Blocked updates lengthen the log of a deposed leader, but also that of the next one when they are retried.
-    const blocksAllWriters = this.#isQuiet && handover.updates === 1 && !this.#hasBlockedAllWriters;
-    const isBrief = handover.maxNs !== undefined;
+    const blocksAllWriters = this.#isQuiet && takeover.updates === 1 && !this.#hasBlockedAllWriters;
+    const isBrief = takeover.maxNs !== undefined;
     this.#hasBlockedAllWriters = blocksAllWriters;
     this.#cutOff = cutOff;
-    this.#handover = handover;
+    this.#takeover = takeover;
+    this.#floods = floods;
     this.#awaitsUpdate = true;
     this.#nextUpdateNs = 0;
     this.#burst.clear();
@@ -160,16 +166,16 @@ export class HandoverLoad implements Pacer {
       const isCutOff = cutOff.includes(clients.node);
       clients.awaitedKey = isCutOff ? undefined : this.#written.at(-1);
       // A read may also lengthen the log.
-      clients.keys = isCutOff || handover.floods ? [] : [...earlier];
+      clients.keys = isCutOff || floods ? [] : [...earlier];
       if (search !== undefined) clients.retryNs = 0;
       // One reader stays free for the read of the next acknowledged update.
-      const senders = [...clients.writers, ...(handover.floods ? clients.readers.slice(1) : [])];
+      const senders = [...clients.writers, ...(floods ? clients.readers.slice(1) : [])];
       const idle = isCutOff ? senders.filter((worker) => worker.idle) : [];
-      for (const worker of blocksAllWriters || handover.floods ? idle : idle.slice(0, 1))
+      for (const worker of blocksAllWriters || floods ? idle : idle.slice(0, 1))
         this.#update(worker);
       // A leader may acknowledge its own client's update before any other node serves.
       const writer = clients.writers.find((worker) => worker.idle);
-      if (isBrief && handover.updates > 0 && !isCutOff && writer !== undefined)
+      if (isBrief && takeover.updates > 0 && !isCutOff && writer !== undefined)
         this.#update(writer);
     }
     this.#dispatch();
@@ -207,7 +213,7 @@ export class HandoverLoad implements Pacer {
 
   /** Whether the handover ends with its first update, so that a burst would only lengthen the new leader's log. */
   get #isQuiet(): boolean {
-    return this.#handover !== undefined && this.#handover.updates <= 1;
+    return this.#takeover !== undefined && this.#takeover.updates <= 1;
   }
 
   #isFollower(node: NodeName): boolean {
@@ -261,7 +267,7 @@ export class HandoverLoad implements Pacer {
     const connected = this.#listUpdated();
     const mayBurst = !this.#awaitsUpdate && !this.#isQuiet && credit > BURST_SHARE;
     if (mayBurst && nowNs >= this.#nextBurstNs) this.#startBurst(connected, nowNs);
-    const mayProbe = this.#burst.size === 0 && this.#handover?.updates !== 0;
+    const mayProbe = this.#burst.size === 0 && this.#takeover?.updates !== 0;
     if (mayProbe && nowNs >= this.#nextUpdateNs) this.#probe(connected, nowNs);
     for (const worker of this.#burst) if (worker.idle) this.#submit(worker, this.#generate(worker));
     if (this.#isBehind(credit)) this.#catchUp(connected, nowNs);
@@ -276,7 +282,7 @@ export class HandoverLoad implements Pacer {
   /** A few clients cannot keep the pace with updates, because those are slow and may be sent only during a part of the handovers. */
   #catchUp(connected: readonly NodeClients[], nowNs: number): void {
     // A read may lengthen the log, which a flood must not, and it is wasted during an outage.
-    if (this.#awaitsUpdate || this.#handover?.floods || this.#written.length === 0) return;
+    if (this.#awaitsUpdate || this.#floods || this.#written.length === 0) return;
     // One writer of each node stays free for the first update of the next handover.
     const workers = connected
       .filter(({ retryNs }) => nowNs >= retryNs)

@@ -1,10 +1,11 @@
 import { expect, test } from 'vitest';
 import type { Fault } from '../../nemesis/fault.ts';
+import { ON_SCHEDULE } from '../../nemesis/timing.ts';
 import { OperationBudget } from './operation-budget.ts';
 
 const FAULTS = [
-  { atNs: 1e9, forNs: 1e9 },
-  { atNs: 3e9, forNs: 4e9 },
+  { ...ON_SCHEDULE, atNs: 1e9, forNs: 1e9 },
+  { ...ON_SCHEDULE, atNs: 3e9, forNs: 4e9 },
 ] as Fault[];
 
 function spend(budget: OperationBudget, nowNs: number): number {

@@ -1,9 +1,11 @@
 import { expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
 import type { Fault } from '../../nemesis/fault.ts';
+import { ON_SCHEDULE } from '../../nemesis/timing.ts';
 import { planBursts } from './pacing.ts';
 
 const fault = (atNs: number, forNs: number): Fault => ({
+  ...ON_SCHEDULE,
   id: 1,
   kind: 'pause',
   shape: 'one',

@@ -3,6 +3,7 @@ import { cases, TEST_SEED } from '../../base/cases.case.ts';
 import { fromKeys } from '../../base/from-keys.ts';
 import { prepareTest } from '../../extensions/extensions.ts';
 import { type Fault, FAULT_KINDS, restoresDefaults } from '../../nemesis/fault.ts';
+import { isCompanion, isInEpisode } from '../../nemesis/timing-access.ts';
 import { makePlan } from './make-plan.ts';
 import type { PlanContext } from './plan-context.ts';
 import type { PlanRequest } from './plan-request.ts';
@@ -43,7 +44,9 @@ export async function planOne(
 
 /** Returns the faults that the episodes have drawn, without their companions and the restart with the default settings. */
 export function listActions({ faults }: Plan): Fault[] {
-  return faults.filter((fault) => fault.episode && !fault.accompanies && !restoresDefaults(fault));
+  return faults.filter(
+    (fault) => isInEpisode(fault) && !isCompanion(fault) && !restoresDefaults(fault),
+  );
 }
 
 export function listKinds(faults: readonly Fault[]): string[] {

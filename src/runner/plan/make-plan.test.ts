@@ -1,7 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
 import type { Workload } from '../clients/workload.ts';
-import { FAULT_KINDS, type Nemesis, scheduleEndNs } from '../../nemesis/fault.ts';
+import { FAULT_KINDS, scheduleEndNs } from '../../nemesis/fault.ts';
+import { withTrigger } from '../../nemesis/timing-access.ts';
+import type { Nemesis } from '../../nemesis/custom-schedule.ts';
+import { guardNemesis } from '../setup/guard-nemesis.ts';
 import store from '../../kv/target.ts';
 import type { Capabilities } from '../../cluster/system.ts';
 import rmw from '../../../workloads/rmw.ts';
@@ -185,7 +188,9 @@ describe('a plan', () => {
   test('lets faults wait for an operation of the workload', () => {
     const waiting = plan({ nemesis: ['pause'], nemesisAfter: 'write' }).faults;
     expect(waiting).toMatchObject(
-      plan({ nemesis: ['pause'] }).faults.map(({ waitNs: _, ...f }) => ({ ...f, after: 'write' })),
+      plan({ nemesis: ['pause'] }).faults.map((fault) =>
+        withTrigger(fault, { type: 'operation', name: 'write', timeoutNs: expect.any(Number) }),
+      ),
     );
     expect(waiting.length).toBeGreaterThan(0);
   });
@@ -206,7 +211,7 @@ describe('a plan', () => {
         },
       ],
     };
-    const nemeses = new Map([['./mine.ts', mine]]);
+    const nemeses = new Map([['./mine.ts', guardNemesis(mine, './mine.ts')]]);
     const alone = plan({ nemesis: ['./mine.ts'] }, { nemeses });
     expect(alone.faults).toHaveLength(1);
     expect(alone.nemesis).toEqual(['./mine.ts']);

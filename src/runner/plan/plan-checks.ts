@@ -12,6 +12,7 @@ import type { PlanRequest } from './plan-request.ts';
 import { resolve } from 'node:path';
 import type { Mode } from '../../base/mode.ts';
 import { isPath } from '../../base/modules/user-module.ts';
+import { findWait } from '../../nemesis/timing-access.ts';
 
 /** Resolves `--mode`, `--expect`, `--checker` and `--model`. */
 export function planExpectations(
@@ -111,7 +112,9 @@ function joinCaveats(
     request.checkers?.includes('linearizable') === true &&
     !promises.includes('linearizable') &&
     `--checker asks for linearizable, which ${context.system} does not guarantee in ${mode.name} mode.`;
-  const crashKinds = new Set(faults.filter(({ atStep }) => atStep).map(({ kind }) => kind));
+  const crashKinds = new Set(
+    faults.filter((fault) => findWait(fault, 'disk-operation')).map(({ kind }) => kind),
+  );
   const sentences = new Set([
     expectCaveat,
     checkerCaveat,

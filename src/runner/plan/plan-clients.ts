@@ -1,6 +1,6 @@
 /** Plans the clients: their number, their timeout and their rate. */
 import { UserError } from '../../base/user-error.ts';
-import { hasHandovers, isStepSchedule } from '../../nemesis/fault.ts';
+import { hasHandovers, isDiskSchedule } from '../../nemesis/fault.ts';
 import type { Pacing } from '../clients/pacing.ts';
 import { isUrl } from '../../cluster/target/address.ts';
 import type { Plan } from './plan.ts';
@@ -76,7 +76,7 @@ export function planPacing(
   if (opsPerSecond !== undefined) return { opsPerSecond };
   // Bursts of operations are timed to coincide with faults. When each fault waits for the previous one to be healed,
   // those times are not known in advance, so the rate is steady.
-  if (upgrade !== undefined || untilHealed || isStepSchedule(faults))
+  if (upgrade !== undefined || untilHealed || isDiskSchedule(faults))
     return { opsPerSecond: OPS_PER_SECOND };
   return hasFaults ? 'bursts' : 'max';
 }

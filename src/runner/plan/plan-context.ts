@@ -3,7 +3,8 @@ import type { NodeName, OpName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import type { Build, Upgrade } from '../../cluster/runtime.ts';
 import type { Workload } from '../clients/workload.ts';
-import type { Nemesis, Schedule } from '../../nemesis/fault.ts';
+import type { Fault, Schedule } from '../../nemesis/fault.ts';
+import type { Nemesis } from '../../nemesis/custom-schedule.ts';
 import type { HandoverOptions } from '../../nemesis/schedules/handover-schedule.ts';
 import type { Regions } from '../../cluster/regions/regions.ts';
 import type { Capabilities } from '../../cluster/system.ts';
@@ -59,7 +60,7 @@ export interface PlanContext {
   readonly module?: { readonly path: string; readonly sha256: string };
   readonly checkFiles?: NonNullable<Plan['checkFiles']>;
   /** The user's nemeses, keyed by their `--nemesis` argument. */
-  readonly nemeses: ReadonlyMap<string, Nemesis>;
+  readonly nemeses: ReadonlyMap<string, Nemesis<Fault>>;
   /** The services of a Compose project. */
   readonly services?: NonNullable<Plan['services']>;
   /** The nodes of an existing cluster. */

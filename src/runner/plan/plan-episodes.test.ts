@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { findEpisodesNs, restoresDefaults } from '../../nemesis/fault.ts';
+import { findEpisode, findWait } from '../../nemesis/timing-access.ts';
 import { ETCD, IN_MEMORY, listActions, planOne as plan, planSeeds } from './make-plan.case.ts';
 import type { PlanContext } from './plan-context.ts';
 import { removeKnobs } from './plan-server-settings.ts';
@@ -14,7 +15,7 @@ test.each<[string, PlanRequest, object, string, RegExp]>([
   'with %s, the plan says why it leaves an action out',
   async (_, flags, target, action, reason) => {
     const { faults, omittedActions } = await plan(flags, target);
-    expect(faults.filter(({ episode }) => episode?.action === action)).toEqual([]);
+    expect(faults.filter((fault) => findEpisode(fault)?.action === action)).toEqual([]);
     expect(omittedActions?.[action]).toMatch(reason);
   },
 );
@@ -23,13 +24,13 @@ test.each([IN_MEMORY, { dynamicQuorum: true }, { fixedLeader: true }])(
   'with %j, each drawn episode has one fault, and every episode waits until the system has settled',
   async (declarations) => {
     for (const actions of (await planSeeds(ETCD, declarations)).map(listActions)) {
-      const episodes = [...Map.groupBy(actions, ({ episode }) => episode?.number).values()];
-      const drawn = episodes.filter(([first]) => !first?.episode?.isScripted);
+      const episodes = [...Map.groupBy(actions, (fault) => findEpisode(fault)?.number).values()];
+      const drawn = episodes.filter(([first]) => !findEpisode(first!)?.isScripted);
       expect(drawn.length).toBeGreaterThan(2);
       expect(
         drawn.flatMap((faults) => faults.slice(1)).filter(({ shape }) => shape !== 'all'),
       ).toEqual([]);
-      expect(episodes.filter(([first]) => first?.settleNs === undefined)).toEqual([]);
+      expect(episodes.filter(([first]) => !findWait(first!, 'recovered'))).toEqual([]);
     }
   },
 );

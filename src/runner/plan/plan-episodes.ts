@@ -3,6 +3,7 @@ import { isSimulated, isThirdParty, ownsNodes } from '../../base/deployment-fact
 import { given } from '../../base/given.ts';
 import type { NodeName, OpName } from '../../base/operation.ts';
 import { findEpisodesNs, hasHandovers, scheduleEndNs } from '../../nemesis/fault.ts';
+import { isInEpisode } from '../../nemesis/timing-access.ts';
 import { allowsShape, type FaultChoice, parseNemesis } from '../../nemesis/nemesis.ts';
 import { drawsAllKinds, selectVariation } from '../../nemesis/presets.ts';
 import { ASSUMED_FAILOVER_MS } from '../../nemesis/schedules/assumed-failover.ts';
@@ -187,7 +188,7 @@ export function countEpisodeOps({ ops, faults }: Pick<Plan, 'ops' | 'faults'>): 
   const fromNs = findEpisodesNs(faults);
   if (fromNs === undefined) return 0;
   if (!hasHandovers(faults)) return ops;
-  const fillsTime = faults.some(({ episode, deadlineNs }) => episode && deadlineNs !== undefined);
+  const fillsTime = faults.some((fault) => isInEpisode(fault) && fault.deadlineNs !== undefined);
   if (fillsTime) return Math.floor(ops * (1 - fromNs / scheduleEndNs(faults)));
   return ops - leaveEpisodeOps(ops);
 }

@@ -3,10 +3,11 @@ import { EXCLUDED, isExcluded } from '../../nemesis/support.ts';
 import {
   type Fault,
   type FaultKind,
-  isStepSchedule,
+  isDiskSchedule,
   numberFaults,
   type Schedule,
 } from '../../nemesis/fault.ts';
+import { findTrigger } from '../../nemesis/timing-access.ts';
 import { ASSUMED_FAILOVER_MS } from '../../nemesis/schedules/assumed-failover.ts';
 import { separateFaults } from '../../nemesis/schedules/upgrade-schedule.ts';
 import { applyExclusions } from '../../nemesis/exclusions.ts';
@@ -42,13 +43,13 @@ export function planFaults(request: PlanRequest, planning: FaultPlanning): Plann
   const drawn = applyExclusions(allowed, exclusions);
   const hasPods = context.services?.kubernetes !== undefined;
   const hasLimit = request.timeLimitS !== undefined || request.ops !== undefined;
-  const isTimed = context.nemeses.size > 0 || drawn.some(({ sequence }) => sequence !== undefined);
+  const isTimed = context.nemeses.size > 0 || drawn.some(({ due }) => due.type !== 'time');
   // A fault that precedes the readmission of a member may take the majority away for good.
   const awaitsMembers = context.dynamicQuorum === true && !isTimed;
   const hasUnknownLength =
     awaitsMembers ||
     hasPods ||
-    isStepSchedule(drawn) ||
+    isDiskSchedule(drawn) ||
     extensions.some((each) => each.endsWithFaults);
   const untilHealed = hasUnknownLength && drawn.length > 0 && !hasLimit;
   // Kubernetes decides when a pod returns, so without a limit each fault waits for the previous one.
@@ -81,9 +82,13 @@ export function oweUnsupportedPartition(context: PlanContext): OwedFault[] {
   return [{ kind: 'partition', origin: 'default', unsupported: capabilities.partition }];
 }
 
-/** A fault that follows an operation keeps that start condition. */
+/** A fault that has a trigger may be meant to interrupt the recovery. */
 function withSettling(fault: Fault): Fault {
-  return fault.after === undefined ? { ...fault, settleNs: SETTLE_NS } : fault;
+  if (findTrigger(fault) !== undefined) return fault;
+  return {
+    ...fault,
+    waits: [{ type: 'settled', timeoutNs: SETTLE_NS, fallbackNs: 0 }, ...fault.waits],
+  };
 }
 
 function hasKind(faults: readonly Fault[], kind: string): boolean {

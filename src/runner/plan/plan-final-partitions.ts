@@ -4,6 +4,7 @@ import type { NodeName } from '../../base/operation.ts';
 import { cut, inOrder, linkSelection, minority } from '../../nemesis/draw.ts';
 import { applyExclusions } from '../../nemesis/exclusions.ts';
 import { type Fault, findLastId, nameKind } from '../../nemesis/fault.ts';
+import { ON_SCHEDULE } from '../../nemesis/timing.ts';
 import type { HandoverOptions } from '../../nemesis/schedules/handover-schedule.ts';
 import { needsReplicationWait, selectChecks } from './history-header.ts';
 import type { Plan } from './plan.ts';
@@ -31,7 +32,11 @@ export function addFinalTour(
 
 /** Only a system that gets moves can change its majority without first copying its data or restoring its quorum. */
 function hasMoves({ faults }: Plan, { data, dynamicQuorum }: HandoverOptions): boolean {
-  return data !== 'memory' && !dynamicQuorum && faults.some(({ handover }) => handover?.maxNs);
+  return (
+    data !== 'memory' &&
+    !dynamicQuorum &&
+    faults.some(({ end }) => end.type === 'takeover' && end.maxNs)
+  );
 }
 
 /** The simulator and `peek` compare the replicas directly. Reads that are marked as final promise a healed network. */
@@ -54,6 +59,7 @@ function listPartitions(
     const cutOff = inOrder(ring.slice(first, first + size), replicas);
     const others = [...replicas, ...bystanders].filter((node) => !cutOff.includes(node));
     return {
+      ...ON_SCHEDULE,
       ...linkSelection(cut(cutOff, others), cutOff),
       id: firstId + turn,
       kind: 'partition',

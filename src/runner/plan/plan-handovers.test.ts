@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { prepareTest } from '../../extensions/extensions.ts';
 import { hasHandovers } from '../../nemesis/fault.ts';
+import { findSequence, findWait, isHandover, isInEpisode } from '../../nemesis/timing-access.ts';
 import { listKinds, listShapes, planOne, planSeeds, SUPPORTED } from './make-plan.case.ts';
 import { findModeTarget, type PlanContext } from './plan-context.ts';
 import type { PlanRequest } from './plan-request.ts';
@@ -13,7 +14,7 @@ async function listPlanned(flags: PlanRequest, more?: Partial<PlanContext>) {
 }
 
 async function listInHandovers(flags: PlanRequest, more?: Partial<PlanContext>) {
-  return listShapes((await plan(flags, more)).faults.filter(({ episode }) => !episode));
+  return listShapes((await plan(flags, more)).faults.filter((fault) => !isInEpisode(fault)));
 }
 
 describe('a run has handovers', () => {
@@ -161,8 +162,10 @@ test.each<[PlanRequest, Partial<PlanContext>, number]>([
 ])('a dynamic quorum settles before each handover, and keeps its majority: %j', async (...args) => {
   const [flags, more, expectedNs] = args;
   const { faults } = await plan(flags, more);
-  const handovers = faults.flatMap(({ handover }) => handover ?? []);
-  expect(new Set(handovers.map(({ settleNs }) => settleNs))).toEqual(new Set([expectedNs]));
+  const handovers = faults.filter(isHandover);
+  expect(new Set(handovers.map((fault) => findWait(fault, 'settled')?.timeoutNs))).toEqual(
+    new Set([expectedNs]),
+  );
   const kills = faults.filter(({ kind }) => kind === 'kill');
   expect(kills.map(({ shape }) => shape)).toEqual(['minority']);
 });
@@ -172,7 +175,10 @@ test('the episodes of a detected dynamic quorum wait for its members, one at a t
   const { faults } = await plan(request, { dynamicQuorum: true });
   expect(faults.length).toBeGreaterThan(1);
   for (const fault of faults)
-    expect(fault).toMatchObject({ sequence: faults[0]?.sequence, settleNs: expect.any(Number) });
+    expect(fault).toMatchObject({
+      due: { sequence: findSequence(faults[0]!) },
+      waits: expect.arrayContaining([expect.objectContaining({ type: 'recovered' })]),
+    });
 });
 
 test('a custom workload gets the handovers, but keeps its own load', async () => {
@@ -199,7 +205,9 @@ describe('the membership', () => {
     const plans = await planSeeds({ ...flags, timeLimitS: 300 }, undefined, more, 5);
     const changes = plans.flatMap(({ faults }) => faults.filter(({ kind }) => kind === 'member'));
     expect(listShapes(changes)).toEqual(['member:join', 'member:leave']);
-    expect(changes.filter(({ episode, settleNs }) => !episode || !settleNs)).toEqual([]);
+    expect(changes.filter((fault) => !isInEpisode(fault) || !findWait(fault, 'recovered'))).toEqual(
+      [],
+    );
   });
 
   test.each<[PlanRequest, Partial<PlanContext>]>([

@@ -1,6 +1,18 @@
 /** Plans when the load ends: after a number of operations, at a time limit, or with the last fault. */
 import type { Pacing } from '../clients/pacing.ts';
-import { expectEndNs, findEpisodesNs, hasHandovers, scheduleEndNs } from '../../nemesis/fault.ts';
+import {
+  expectEndNs,
+  type Fault,
+  findEpisodesNs,
+  hasHandovers,
+  scheduleEndNs,
+} from '../../nemesis/fault.ts';
+import {
+  findRecoveryNs,
+  findWait,
+  isInEpisode,
+  listPrincipals,
+} from '../../nemesis/timing-access.ts';
 import { regionTimeScale } from '../../cluster/regions/regions.ts';
 import { OPS_PER_SECOND } from './plan-clients.ts';
 import type { Plan } from './plan.ts';
@@ -88,10 +100,12 @@ export function planTimeLimit(
   const remainderMs = endMs > 0 ? DEFAULT_LIMIT_MS : 5 * DEFAULT_LIMIT_MS;
   // The schedule is as long as the requested operations need, but the outages of handovers hold most of them back.
   const heldBackMs = ops !== undefined && hasHandovers(faults) && !coverage ? endMs : 0;
-  const waitsNs = faults.reduce(
-    (sum, { episode, recoveryNs = 0, settleNs = 0, failoverLimitNs = 0 }) =>
-      sum + failoverLimitNs + (episode ? recoveryNs + settleNs : 0),
-    0,
-  );
+  const waitsNs = listPrincipals(faults).reduce((sum, fault) => sum + findLongestWaitNs(fault), 0);
   return recoveryMs + endMs + heldBackMs + Math.ceil(waitsNs / 1e6) + remainderMs;
+}
+
+function findLongestWaitNs(fault: Fault): number {
+  if (fault.end.type === 'failover') return fault.end.limitNs;
+  if (!isInEpisode(fault)) return 0;
+  return (findRecoveryNs(fault) ?? 0) + (findWait(fault, 'recovered')?.timeoutNs ?? 0);
 }

@@ -1,5 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import { hasHandovers, type Nemesis } from '../../nemesis/fault.ts';
+import { hasHandovers } from '../../nemesis/fault.ts';
+import { findWait, isInEpisode } from '../../nemesis/timing-access.ts';
+import type { Nemesis } from '../../nemesis/custom-schedule.ts';
+import { guardNemesis } from '../setup/guard-nemesis.ts';
 import { DEFAULT_NEMESIS } from './fault-set.ts';
 import {
   ETCD,
@@ -69,7 +72,7 @@ test("a user's nemesis gets the usual clients and fresh keys", async () => {
     name: 'mine',
     schedule: () => [{ ...pause, nodes: ['n1'], links: [], params: {} }],
   };
-  const nemeses = new Map([['./mine.ts', mine]]);
+  const nemeses = new Map([['./mine.ts', guardNemesis(mine, './mine.ts')]]);
   const custom = await planOne({ ...ETCD, nemesis: ['./mine.ts'] }, undefined, { nemeses });
   const plain = await planOne(ETCD);
   expect(custom.faults).toMatchObject([pause]);
@@ -90,8 +93,8 @@ test.each<[PlanRequest, Partial<PlanContext>, string, string]>([
   expect(omittedPhases[phase]).toBe(obstacle);
   const occurs = {
     handovers: hasHandovers(faults),
-    episodes: faults.some(({ episode }) => episode),
-    'disk steps': faults.some(({ atStep }) => atStep),
+    episodes: faults.some(isInEpisode),
+    'disk steps': faults.some((fault) => findWait(fault, 'disk-operation')),
   };
   for (const [name, isPlanned] of Object.entries(occurs))
     expect(name in omittedPhases, name).toBe(!isPlanned);
@@ -102,13 +105,15 @@ test('the faults of a run with its own load only have times', async () => {
   const { omittedPhases, faults } = await planOne(ETCD, undefined, more);
   expect(omittedPhases?.['handovers']).toBe('not in a suite');
   expect(listKinds(faults)).toEqual(DEFAULT_NEMESIS.toSorted());
-  expect(faults.filter((fault) => fault.episode || fault.sequence || fault.recoveryNs)).toEqual([]);
+  expect(faults.filter((fault) => isInEpisode(fault) || fault.due.type !== 'time')).toEqual([]);
 });
 
 test('a run with power losses has all three phases', async () => {
   const { omittedPhases, faults } = await planOne({ ...ETCD, nemesis: ['all,power'] });
   expect(omittedPhases).toEqual({});
-  expect(faults.some(({ atStep, episode }) => atStep && episode)).toBe(true);
+  expect(faults.some((fault) => findWait(fault, 'disk-operation') && isInEpisode(fault))).toBe(
+    true,
+  );
 });
 
 test.each([
@@ -157,7 +162,9 @@ test.each([
   const more = { upgrade: {} as never };
   const { nemesis, faults, nodes } = await planOne({ ...ETCD, nemesis: [word] }, undefined, more);
   expect(nemesis).toEqual([word]);
-  expect(faults.map(({ params }) => params['leaderLast'])).toEqual(nodes.map(() => leaderLast));
+  expect(faults.map((fault) => findWait(fault, 'follower') && 1)).toEqual(
+    nodes.map(() => leaderLast),
+  );
   await expect(planOne({ ...ETCD, nemesis: ['upgrade:random'] })).rejects.toThrow(
     'sets the order of a rolling upgrade',
   );

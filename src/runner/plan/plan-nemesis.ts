@@ -4,7 +4,8 @@ import { given } from '../../base/given.ts';
 import type { NodeName, OpName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import { regionTimeScale } from '../../cluster/regions/regions.ts';
-import { type Fault, findEpisodesNs, hasStepTriggers } from '../../nemesis/fault.ts';
+import { type Fault, findEpisodesNs, hasDiskTriggers } from '../../nemesis/fault.ts';
+import { isCompanion, isInEpisode } from '../../nemesis/timing-access.ts';
 import { placeholderNodes } from '../../nemesis/groups.ts';
 import { type FaultChoice, parseNemesis } from '../../nemesis/nemesis.ts';
 import { drawsAllKinds, RANDOM_UPGRADE } from '../../nemesis/presets.ts';
@@ -77,7 +78,7 @@ export function planNemesis(request: PlanRequest, planning: FaultPlanning): Draw
   });
   const hasNoTime = handovers && findEpisodesNs(drawn.faults) === undefined;
   const episodes = second.obstacle ?? (hasNoTime && 'they need a longer --time-limit');
-  const steps = !hasStepTriggers(drawn.faults) && third;
+  const steps = !hasDiskTriggers(drawn.faults) && third;
   const obstacles = { handovers: first, episodes, 'disk steps': steps };
   const omitted = Object.entries(obstacles).filter(([, each]) => typeof each === 'string');
   const schedule = {
@@ -176,11 +177,13 @@ function listOwed(
   const named = parseNemesis(words ?? []).filter(({ asked }) => asked);
   // A run may end before the companions and episodes that can expire, and then lists their kinds as not tested.
   const certain = faults.filter(
-    ({ accompanies, episode, deadlineNs }) => (!accompanies && !episode) || !deadlineNs,
+    (fault) => (!isCompanion(fault) && !isInEpisode(fault)) || !fault.deadlineNs,
   );
-  const isDrawn = ({ kind, episode }: Fault): boolean =>
+  const isDrawn = (fault: Fault): boolean =>
     words !== undefined &&
-    (!episode || kind === 'member' || usable.some((each) => each.kind === kind));
+    (!isInEpisode(fault) ||
+      fault.kind === 'member' ||
+      usable.some(({ kind }) => kind === fault.kind));
   const all = [
     ...named.map(({ kind }): OwedFault => ({ kind, origin: 'named' })),
     ...oweKinds(certain.filter(isDrawn)),

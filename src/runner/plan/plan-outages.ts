@@ -3,7 +3,7 @@ import { given } from '../../base/given.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { killsNodes, REJOIN_NS } from '../../nemesis/constraints.ts';
 import { withLeader } from '../../nemesis/engine.ts';
-import { FAILOVER_SEQUENCE, type Fault, type FaultKind } from '../../nemesis/fault.ts';
+import type { Fault, FaultKind } from '../../nemesis/fault.ts';
 import { WAIT_FAILOVERS } from '../../nemesis/schedules/episode-options.ts';
 import { planSettleNs } from '../../nemesis/schedules/handover-schedule.ts';
 import {
@@ -23,6 +23,8 @@ import type { Plan } from './plan.ts';
 const LEADER_STOPS: readonly FaultKind[] = ['pause', 'kill', 'power', 'restart', 'partition'];
 /** The leader's leases may outlast the injection, so the outage may begin later than the fault. */
 const MARGIN_FAILOVERS = 2;
+/** No generated schedule has this sequence number. */
+const FAILOVER_SEQUENCE = -1;
 
 export function planOutageLimits(
   request: PlanRequest,
@@ -70,9 +72,11 @@ export function planFailoverFaults(
     nodes: 'leader',
     links: [],
     params: {},
-    sequence: FAILOVER_SEQUENCE,
-    failoverLimitNs: maxOutageMs * 1e6 + MARGIN_FAILOVERS * failoverNs,
-    ...(isFragile && { settleNs: planSettleNs(failoverNs) }),
+    due: { type: 'after', sequence: FAILOVER_SEQUENCE },
+    waits: isFragile
+      ? [{ type: 'settled', timeoutNs: planSettleNs(failoverNs), fallbackNs: 0 }]
+      : [],
+    end: { type: 'failover', limitNs: maxOutageMs * 1e6 + MARGIN_FAILOVERS * failoverNs },
   };
   if (services === undefined && !isFragile && capabilities['kill:leader'] === undefined)
     return [first];

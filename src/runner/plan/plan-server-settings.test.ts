@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { prepareTest } from '../../extensions/extensions.ts';
 import { restoresDefaults } from '../../nemesis/fault.ts';
+import { findSequence } from '../../nemesis/timing-access.ts';
 import { SUPPORTED } from './make-plan.case.ts';
 import { makePlan } from './make-plan.ts';
 import type { Plan } from './plan.ts';
@@ -47,7 +48,7 @@ test('the knobs change no other draw of a seed', async () => {
     { ops, clients, workload },
     ...faults
       .filter((fault) => !restoresDefaults(fault) && fault.kind !== 'power')
-      .toSorted((a, b) => (a.sequence ?? 0) - (b.sequence ?? 0))
+      .toSorted((a, b) => (findSequence(a) ?? 0) - (findSequence(b) ?? 0))
       .map(({ kind, shape, nodes, links, params }) => ({ kind, shape, nodes, links, params })),
   ];
   const drawn = (await prepare({}))(1);

@@ -3,6 +3,8 @@ import { fromKeys } from '../../base/from-keys.ts';
 import { LINEARIZABLE } from '../../base/mode.ts';
 import { random } from '../../base/random.ts';
 import { type Fault, FAULT_KINDS } from '../../nemesis/fault.ts';
+import { findActivity, findWait, withMaintenance } from '../../nemesis/timing-access.ts';
+import { summarizeFault } from '../../nemesis/fault-summary.ts';
 import { planCaveat } from './plan-checks.ts';
 import type { PlanContext } from './plan-context.ts';
 import { planNemesis } from './plan-nemesis.ts';
@@ -47,15 +49,15 @@ function withCaveats(faultCaveats: object): object {
 test('chains have up to three crashes of one node, each in the recovery from the previous one', () => {
   const chains: Fault[][] = [];
   for (const fault of plan('steps').flat())
-    if (fault.atStep?.inRecovery) chains.at(-1)?.push(fault);
+    if (findWait(fault, 'disk-operation')?.at.inRecovery) chains.at(-1)?.push(fault);
     else chains.push([fault]);
   expect(new Set(chains.map(({ length }) => length))).toEqual(new Set([1, 2, 3]));
   expect(listNames(chains.flat())).toEqual(['kill:one', 'power:all', 'power:one']);
   for (const chain of chains)
-    for (const [i, { atStep, nodes, maintenance }] of chain.entries()) {
+    for (const [i, { atStep, nodes, maintenance }] of chain.map(summarizeFault).entries()) {
       expect([atStep, nodes[0]]).toEqual([expect.anything(), chain[0]?.nodes[0]]);
       if (atStep?.sameFile)
-        expect(chain[i - 1]).toMatchObject({ kind: 'kill', atStep: { step: 'sync' } });
+        expect(chain[i - 1]).toMatchObject({ kind: 'kill', waits: [{ at: { step: 'sync' } }] });
       if (i > 0) expect(maintenance).toBeUndefined();
     }
 });
@@ -106,7 +108,7 @@ test('maintenance is drawn only on request, changes no other choice, and needs n
     new Set(
       plan(nemesis)
         .flat()
-        .map(({ maintenance }) => maintenance),
+        .map((fault) => findActivity(fault, 'maintenance')?.name),
     );
   expect(listOperations('sweep')).toEqual(new Set([undefined]));
   for (const nemesis of ['steps', 'sweep,maintenance', 'maintenance'])
@@ -114,7 +116,7 @@ test('maintenance is drawn only on request, changes no other choice, and needs n
   expect(
     plan('sweep,maintenance')
       .flat()
-      .map(({ maintenance: _, ...fault }) => fault),
+      .map((fault) => withMaintenance(fault, undefined)),
   ).toEqual(plan('sweep').flat());
   const pods = {
     groups: [NODES],

@@ -8,6 +8,7 @@ import { UNLIMITED_OPS } from './plan-limits.ts';
 import { warnOfReducedSize } from './plan-payloads.ts';
 import type { Plan } from './plan.ts';
 import { holdsUserData, isThirdParty } from '../../base/deployment-facts.ts';
+import { findWait } from '../../nemesis/timing-access.ts';
 
 /** Returns the limitations of a run. They are printed before it starts and again with its verdict. */
 export function listWarnings(plan: Plan, subject: Subject): string[] {
@@ -30,7 +31,8 @@ export function listWarnings(plan: Plan, subject: Subject): string[] {
     ...(plan.upgrade !== undefined && plan.ops < UNLIMITED_OPS
       ? ['with --ops, the load may end before the upgrade does']
       : []),
-    ...(faults.filter(({ kind, params }) => kind === 'upgrade' && !params['leaderLast']).length > 1
+    ...(faults.filter((fault) => fault.kind === 'upgrade' && !findWait(fault, 'follower')).length >
+    1
       ? [
           'the nodes are upgraded in a random order, although systems such as Redis and MySQL require the primary to be last',
         ]

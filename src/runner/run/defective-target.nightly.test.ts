@@ -7,6 +7,8 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
 import type { Fault } from '../../nemesis/fault.ts';
+import { ON_SCHEDULE } from '../../nemesis/timing.ts';
+import { withTrigger } from '../../nemesis/timing-access.ts';
 import { testDirectory } from '../../history/directory.case.ts';
 import { SERVER_ARGS } from './fixtures/defective-target.case.ts';
 import { fuzzRun } from '../fuzz-run.ts';
@@ -19,6 +21,7 @@ const dir = testDirectory();
 process.env['HERMES_STATE'] = join(dir, 'state');
 
 const KILL: Fault = {
+  ...ON_SCHEDULE,
   id: 1,
   kind: 'kill',
   shape: 'all',
@@ -246,7 +249,12 @@ describe('a defective server', () => {
   });
 
   test('that never accepts a write again did not recover, and its log is shown', async () => {
-    const faults = [{ ...KILL, after: 'write', atNs: 0, forNs: 10e9 }];
+    const faults = [
+      withTrigger(
+        { ...KILL, atNs: 0, forNs: 10e9 },
+        { type: 'operation', name: 'write', timeoutNs: 10e9 },
+      ),
+    ];
     // The kill may precede the first read, and reads that never succeed would give another reason.
     const { results } = await run(
       'never recovers',

@@ -3,14 +3,15 @@ import { expect, test } from 'vitest';
 import { EventQueue } from '../../base/event-queue.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { type Fault, type FaultReport, numberFaults, scheduleEndNs } from '../../nemesis/fault.ts';
+import { ON_SCHEDULE, type Waits } from '../../nemesis/timing.ts';
 import { measureAvailability } from './outages/availability.ts';
 import { initialState } from './faults/fault-state.ts';
-import { listHandovers, NODES } from './faults/handovers.case.ts';
+import { toCompanion, listHandovers, NODES } from './faults/handovers.case.ts';
 import { findUpdateStall } from './outages/long-outage.ts';
 import { NemesisRun } from './faults/nemesis-run.ts';
 
 const [HANDOVER] = listHandovers(1) as [Fault];
-const { handover: _, sequence: __, ...PARTITION } = HANDOVER;
+const PARTITION: Fault = { ...HANDOVER, ...ON_SCHEDULE };
 
 /** Returns how often `work` reads the given fields of the objects. */
 function countReads<T extends object>(
@@ -77,11 +78,11 @@ function execute(faults: readonly Fault[]): { reads: number; run: NemesisRun } {
 function listExpiring(count: number): Fault[] {
   const deadlineNs = (count / 5) * HANDOVER.forNs;
   return listHandovers(count).flatMap((handover): Fault[] => {
-    const timing = { atNs: handover.atNs, sequence: 1, deadlineNs, accompanies: true } as const;
+    const waits: Waits = [{ type: 'disk-writes', count: 1 }];
     return [
       { ...handover, deadlineNs },
-      { ...PARTITION, ...timing, kind: 'pause' },
-      { ...PARTITION, ...timing, kind: 'kill', afterWrites: { count: 1 } },
+      toCompanion(handover, { kind: 'pause', deadlineNs }),
+      toCompanion(handover, { kind: 'kill', deadlineNs, waits, end: { type: 'crash' } }),
     ];
   });
 }

@@ -8,7 +8,7 @@ import type { RuntimeOptions } from '../../cluster/runtime.ts';
 import type { Target } from '../../cluster/target.ts';
 import type { History, HistoryEvent } from '../../history/event.ts';
 import type { Recorder } from '../../history/recorder.ts';
-import type { Fault } from '../../nemesis/fault.ts';
+import type { Fault, FaultReport } from '../../nemesis/fault.ts';
 import type { ClientPool } from '../clients/client-pool.ts';
 import type { KeyPool } from '../clients/key-pool.ts';
 import type { FaultPhase } from '../clients/pacers.ts';
@@ -19,7 +19,9 @@ import type { WriteTemplate } from '../clients/write-template.ts';
 import type { Phase, Progress, RunRecord } from './run-record.ts';
 import type { Evidence, Obligation } from '../requirements/requirement.ts';
 
-export type Injector = Pick<System, 'inject' | 'undo'>;
+export interface Injector extends Pick<System, 'undo'> {
+  inject(fault: Fault, done: (report: FaultReport) => void): void;
+}
 
 export type Roles = NonNullable<Plan['services']>;
 

@@ -4,6 +4,7 @@ import { OnlineChecker } from '../../checkers/online/online-checker.ts';
 import { MapSystem, type MapOptions } from '../clients/map-system.case.ts';
 import type { Workload } from '../clients/workload.ts';
 import type { Fault, FaultKind } from '../../nemesis/fault.ts';
+import { ON_SCHEDULE } from '../../nemesis/timing.ts';
 import { openRecorder } from '../../history/recorder.ts';
 import rmw from '../../../workloads/rmw.ts';
 import type { System } from '../../cluster/system.ts';
@@ -21,7 +22,14 @@ function withFaults(...kinds: FaultKind[]): Partial<Plan> {
   const faults = Array.from({ length: 6 }, (_, i): Fault => {
     const times = { atNs: 0.5e9 + i * 2e9, forNs: 1e9 };
     const selection = { nodes: [`n${1 + (i % 3)}`], links: [], params: {} };
-    return { id: i + 1, kind: kinds[i % kinds.length]!, shape: 'one', ...times, ...selection };
+    return {
+      ...ON_SCHEDULE,
+      id: i + 1,
+      kind: kinds[i % kinds.length]!,
+      shape: 'one',
+      ...times,
+      ...selection,
+    };
   });
   return { faults, clients: { count: 5, timeoutMs: 1500, pacing: 'bursts' } };
 }
@@ -209,6 +217,7 @@ test('ends the run when a replica crashes, and reports its last log lines', asyn
 
 test('excuses an exit caused by a kill or a disk fault, but not that of another node', async () => {
   const kill = {
+    ...ON_SCHEDULE,
     id: 1,
     kind: 'disk',
     shape: 'eio',

@@ -6,6 +6,7 @@ import type { RunNemesis } from './faults/shared-nemesis.ts';
 import type { Load } from './load/load.ts';
 import type { RunClock } from './run-clock.ts';
 import type { RunExtension } from './run-extension.ts';
+import { isInEpisode } from '../../nemesis/timing-access.ts';
 
 export interface WorkOptions {
   readonly plan: Plan;
@@ -112,7 +113,8 @@ export class WorkPhase {
       omitted:
         cause === 'outage'
           ? unstarted.length
-          : nemesis.listOmitted().filter(({ fault }) => cause !== 'time' || fault.episode).length,
+          : nemesis.listOmitted().filter(({ fault }) => cause !== 'time' || isInEpisode(fault))
+              .length,
       idle: nemesis.records.filter(({ idle }) => idle).length,
       error: unstarted.find(({ error }) => error)?.error,
     };

@@ -21,7 +21,8 @@ import type { Runtime, RuntimeOptions, Timing } from '../../cluster/runtime.ts';
 import type { Target } from '../../cluster/target.ts';
 import { redactAddresses } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
-import { hasHandovers, hasStepTriggers } from '../../nemesis/fault.ts';
+import { hasDiskTriggers, hasHandovers } from '../../nemesis/fault.ts';
+import { findWait } from '../../nemesis/timing-access.ts';
 import { KINDS } from '../../nemesis/kinds.ts';
 import { observeGroups } from './observe-groups.ts';
 import type { Plan } from '../plan/plan.ts';
@@ -192,7 +193,7 @@ export async function deployOn(
         beforeStart,
         detached: false,
         preloadsTarget: hasHandovers(plan.faults),
-        watchesWrites: plan.faults.some(({ afterWrites }) => afterWrites !== undefined),
+        watchesWrites: plan.faults.some((fault) => findWait(fault, 'disk-writes')),
         ...getTiming(plan),
       } as const;
       return runtime.open(runTarget, settings, onPhase, signal);
@@ -206,7 +207,7 @@ function getTiming({ clients, timing }: Plan): Timing {
 
 /** Data directories are mounted only for the faults that need it, because the file system slows a node down. */
 export function neededDisks({ faults }: Plan, target: Target): RuntimeOptions['disks'] {
-  if (hasStepTriggers(faults)) return 'mounted';
+  if (hasDiskTriggers(faults)) return 'mounted';
   const needed = faults.map(({ kind }) => KINDS[kind].diskAccess?.(isThirdParty(target)));
   return needed.includes('mounted') ? 'mounted' : needed.find((access) => access !== undefined);
 }

@@ -3,11 +3,15 @@ import { isObject, type Members, validateMembers } from '../../base/modules/memb
 import { toUserError } from '../../base/modules/user-exception.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { Fault, Nemesis } from '../../nemesis/fault.ts';
+import type { Fault } from '../../nemesis/fault.ts';
+import type { FaultSpec, Nemesis } from '../../nemesis/custom-schedule.ts';
+import { migrateFault } from '../run/results/migrate-fault.ts';
+import type { StepTrigger } from '../../nemesis/disk-steps.ts';
 import { FAULT_KINDS, KINDS, shapeNames } from '../../nemesis/kinds.ts';
 import { requireName } from './module-members.ts';
 
-const FAULT_MEMBERS: Members = {
+const FAULT_MEMBERS: Members<FaultSpec> = {
+  id: 'number?',
   kind: 'string',
   shape: 'string?',
   atNs: 'number',
@@ -15,11 +19,24 @@ const FAULT_MEMBERS: Members = {
   nodes: 'value?',
   links: 'list?',
   params: 'numbers?',
+  after: 'string?',
   atStep: 'object?',
+  waitNs: 'number?',
   maintenance: 'string?',
+  sequence: 'number?',
+  preemptsAfterNs: 'number?',
+  awaitsRestart: 'boolean?',
 };
 
-export function guardNemesis(nemesis: Nemesis, path: string): Nemesis {
+const TRIGGER_MEMBERS: Members<StepTrigger> = {
+  step: 'string?',
+  sameFile: 'boolean?',
+  inRecovery: 'boolean?',
+  skips: 'number?',
+  stallMs: 'number?',
+};
+
+export function guardNemesis(nemesis: Nemesis, path: string): Nemesis<Fault> {
   const draw: Nemesis['schedule'] = (...args) => {
     try {
       return nemesis.schedule(...args);
@@ -41,17 +58,18 @@ export function guardNemesis(nemesis: Nemesis, path: string): Nemesis {
   };
 }
 
-function completeFault(given: object, nodes: readonly NodeName[], source: string): Fault {
-  const [misspelled] = validateMembers(given, FAULT_MEMBERS, source, 'fault');
-  // An ignored member would silently change what the fault does.
-  if (misspelled !== undefined) throw new UserError(misspelled, 'Fix the file and try again.');
+function completeFault(value: object, nodes: readonly NodeName[], source: string): Fault {
+  const members = requireMembers(value, FAULT_MEMBERS, source, 'fault');
   const fault = {
+    id: 0,
     shape: '',
     nodes: [],
     links: [],
     params: {},
-    ...given,
-  } as Partial<Fault> as Fault;
+    ...members,
+  } as Partial<FaultSpec> as FaultSpec;
+  if (fault.atStep !== undefined) requireMembers(fault.atStep, TRIGGER_MEMBERS, source, 'atStep');
+  rejectConflicts(fault, source);
   requireName('kind', fault.kind, FAULT_KINDS, source);
   if (KINDS[fault.kind].requiresShape)
     requireName('shape', fault.shape, shapeNames(fault.kind), source);
@@ -69,7 +87,33 @@ function completeFault(given: object, nodes: readonly NodeName[], source: string
   if (nodes[0] === 'n1' && fault.kind !== 'member')
     for (const node of [...fault.links.flat(), ...(fault.nodes === 'leader' ? [] : fault.nodes)])
       requireName('node', node, nodes, source);
-  return fault;
+  return migrateFault(fault);
+}
+
+/** Returns the members that have a value. An unknown one is an error, because ignoring it would change what the fault does. */
+function requireMembers(value: object, members: Members, source: string, kind: string): object {
+  validateMembers(value, members, source, kind);
+  for (const name of Object.keys(value))
+    requireName(`member of the ${kind}`, name, Object.keys(members), source);
+  return Object.fromEntries(
+    Object.entries(value).filter(([, each]) => each !== undefined && each !== null),
+  );
+}
+
+function rejectConflicts(
+  { after, atStep, sequence, preemptsAfterNs }: FaultSpec,
+  source: string,
+): void {
+  if (after !== undefined && atStep !== undefined)
+    throw new UserError(
+      `${source}: a fault cannot have both "after" and "atStep".`,
+      'Remove one of them.',
+    );
+  if (preemptsAfterNs !== undefined && sequence === undefined)
+    throw new UserError(
+      `${source}: "preemptsAfterNs" requires a "sequence".`,
+      'Give this fault and the one that it preempts the same sequence number.',
+    );
 }
 
 function isNames(value: unknown): value is readonly NodeName[] {

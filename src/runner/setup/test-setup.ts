@@ -8,7 +8,8 @@ import { MASK, redactAddresses, rememberPublicParts, rememberSecrets } from '../
 import { UserError } from '../../base/user-error.ts';
 import type { Build, Runtime, RuntimeOptions, Upgrade } from '../../cluster/runtime.ts';
 import type { DryRun } from '../../cluster/dry-run.ts';
-import type { Nemesis } from '../../nemesis/fault.ts';
+import type { Fault } from '../../nemesis/fault.ts';
+import type { Nemesis } from '../../nemesis/custom-schedule.ts';
 import { withExclusions } from '../../nemesis/support.ts';
 import type { Target } from '../../cluster/target.ts';
 import { resolveBin } from '../../base/modules/resolve-bin.ts';
@@ -369,7 +370,7 @@ function rejectStoreWide(plan: Plan, { storeWide = [], workload, system }: PlanC
 async function loadNemeses({
   nemesis = [],
   objects,
-}: PlanRequest): Promise<ReadonlyMap<string, Loaded<Nemesis>>> {
+}: PlanRequest): Promise<ReadonlyMap<string, Loaded<Nemesis<Fault>>>> {
   const paths = nemesis
     .flatMap((text) => text.split(','))
     .filter((word) => isPath(word) || objects?.has(word));

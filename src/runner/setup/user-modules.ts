@@ -4,7 +4,8 @@ import { fileURLToPath } from 'node:url';
 import { didYouMean } from '../../base/nearest.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { Workload } from '../clients/workload.ts';
-import type { Nemesis } from '../../nemesis/fault.ts';
+import type { Fault } from '../../nemesis/fault.ts';
+import type { Nemesis } from '../../nemesis/custom-schedule.ts';
 import type { Target } from '../../cluster/target.ts';
 import {
   type GivenObjects,
@@ -131,7 +132,10 @@ export function toTargetArgument(target: { readonly name: string; readonly path:
   return TARGETS.includes(name) && path === builtInTargetPath(name) ? name : path;
 }
 
-export async function loadNemesis(path: string, objects?: GivenObjects): Promise<Loaded<Nemesis>> {
+export async function loadNemesis(
+  path: string,
+  objects?: GivenObjects,
+): Promise<Loaded<Nemesis<Fault>>> {
   const loaded = await loadFile<Nemesis>(
     path,
     'nemesis',

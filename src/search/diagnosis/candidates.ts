@@ -1,5 +1,6 @@
 /** Proposes the recipes that may reproduce a failure, and makes them more likely to fail. */
-import { hasStepTriggers } from '../../nemesis/fault.ts';
+import { hasDiskTriggers } from '../../nemesis/fault.ts';
+import { findRecoveryNs } from '../../nemesis/timing-access.ts';
 import { MAX_STEPS } from './ingredients.ts';
 import { matchesRecipe } from './match-recipe.ts';
 import { withSteps } from './plan-trial.ts';
@@ -47,12 +48,12 @@ export function listCandidates({ recipe, suspects, later }: CutRun, attempt: num
   const added = attempt < 2 ? [] : selectDistinct(later.map((step) => append(nearest, step)));
   const alternating = singles.flatMap((single, i) => [single, ...pairs.slice(i, i + 1)]);
   const chains = selectDistinct(positions.map((i) => findChain(steps, i)));
-  const short = hasStepTriggers(steps)
+  const short = hasDiskTriggers(steps)
     ? [...chains, ...added]
     : [...alternating, ...pairs.slice(singles.length), ...added];
   const lists = [...short, ...(steps.length > 2 || short.length === 0 ? [steps] : [])]
     .map((list) => [...background, ...list])
-    .toSpliced(hasStepTriggers(steps) ? Infinity : 2, 0, ...(recipe.steps.length > 0 ? [[]] : []));
+    .toSpliced(hasDiskTriggers(steps) ? Infinity : 2, 0, ...(recipe.steps.length > 0 ? [[]] : []));
   return lists.map((list) => amplify(withSteps(recipe, list), attempt));
 }
 
@@ -87,7 +88,7 @@ function amplify(recipe: Recipe, level: number): Recipe {
 /** Returns the consecutive crashes of one node that include the fault at this position. */
 function findChain(steps: readonly Step[], position: number): Step[] {
   // Only the first crash of a chain waits for the cluster to recover.
-  const isFirst = ({ recoveryNs }: Step): boolean => recoveryNs !== undefined;
+  const isFirst = (step: Step): boolean => findRecoveryNs(step) !== undefined;
   const start = steps.findLastIndex((step, i) => i <= position && isFirst(step));
   const end = steps.findIndex((step, i) => i > position && isFirst(step));
   return steps.slice(Math.max(0, start), end < 0 ? undefined : end);

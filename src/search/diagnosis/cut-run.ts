@@ -8,6 +8,7 @@ import { listSuiteEvents } from '../../checkers/suite/suite-events.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import type { History, HistoryEvent } from '../../history/event.ts';
 import { expectEndNs, type Fault, hasScripts, scheduleEndNs } from '../../nemesis/fault.ts';
+import { isInEpisode } from '../../nemesis/timing-access.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { readSteps, summarizeHandovers } from './read-steps.ts';
 import { type CutRun, listRepeated, type Recipe, type Step } from './recipe.ts';
@@ -70,17 +71,17 @@ function withFixedLength(original: Plan, { nemesis }: History): Plan {
   if (coverage === undefined) return plan;
   const events = listScheduledEvents(original, nemesis);
   const lastNs = events.at(-1)?.time ?? 0;
-  const firstId = plan.faults.find(({ episode }) => episode !== undefined)?.id;
+  const firstId = plan.faults.find(isInEpisode)?.id;
   const episodesNs = events.find(({ value }) => value.id === firstId)?.time;
   const handoversNs = episodesNs ?? Math.max(expectEndNs(plan.faults, coverage), lastNs);
   // The episodes wait for the system, so a slower trial would otherwise end before the decisive fault.
   const marginNs = episodesNs === undefined ? 0 : Math.round(EPISODES_MARGIN * lastNs);
   const endNs = Math.max(handoversNs, lastNs) + marginNs;
-  const faults = plan.faults.flatMap(({ untilLast, ...fault }): Fault | [] => {
-    if (fault.episode === undefined)
+  const faults = plan.faults.flatMap((fault): Fault | [] => {
+    if (!isInEpisode(fault))
       return {
         ...fault,
-        ...(untilLast && { forNs: endNs - fault.atNs }),
+        ...(fault.end.type === 'last' && { forNs: endNs - fault.atNs, end: { type: 'duration' } }),
         ...(fault.deadlineNs !== undefined && { deadlineNs: handoversNs }),
       };
     if (episodesNs === undefined) return [];

@@ -3,6 +3,8 @@ import { expect, test } from 'vitest';
 import { random } from '../../base/random.ts';
 import { testDirectory } from '../../history/directory.case.ts';
 import type { Fault } from '../../nemesis/fault.ts';
+import { withTrigger } from '../../nemesis/timing-access.ts';
+import { summarizeFault } from '../../nemesis/fault-summary.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { listCandidates } from './candidates.ts';
 import { cutRun } from './cut-run.ts';
@@ -109,8 +111,8 @@ test('tries more pairs than there are kinds of faults, and those on one node fir
 
 test('does not say that the first crash of a recipe occurs in a recovery', () => {
   const { recipe } = createCut('kill:one n1', 'power:one n1');
-  const atStep = { step: 'sync of log', inRecovery: true } as const;
-  const steps = recipe.steps.map((step) => ({ ...step, atStep }));
+  const at = { step: 'sync of log', inRecovery: true } as const;
+  const steps = recipe.steps.map((step) => withTrigger(step, { type: 'disk-operation', at }));
   expect(describeRecipe({ ...recipe, steps }).faults).toEqual([
     expect.stringMatching(/^kill:one .* before the sync of log$/),
     expect.stringMatching(/^power:one .* before the sync of log in the recovery$/),
@@ -239,21 +241,30 @@ test('keeps what is known when it is stopped, and claims nothing', async () => {
 
 test('reduces crashes at disk steps to a chain that names the step', async () => {
   const changes: Partial<Fault>[] = [
-    { recoveryNs: 1, atStep: { step: 'write to log' } },
-    { recoveryNs: 1, atStep: { step: 'rename of snapshot' }, maintenance: 'checkpoint' },
-    { atStep: { step: 'first sync of log', inRecovery: true } },
-    { atStep: { step: 'sync', inRecovery: true, sameFile: true } },
+    {
+      due: { type: 'after', sequence: 1, recoveryNs: 1 },
+      waits: [{ type: 'disk-operation', at: { step: 'write to log' } }],
+    },
+    {
+      due: { type: 'after', sequence: 1, recoveryNs: 1 },
+      waits: [{ type: 'disk-operation', at: { step: 'rename of snapshot' } }],
+      during: [{ type: 'maintenance', name: 'checkpoint' }],
+    },
+    { waits: [{ type: 'disk-operation', at: { step: 'first sync of log', inRecovery: true } }] },
+    { waits: [{ type: 'disk-operation', at: { step: 'sync', inRecovery: true, sameFile: true } }] },
   ];
   const faults = parseFaults('power:one n1', 'kill:one n2', 'kill:one n2', 'power:one n2');
   const cuts = cutRun(createRun(faults.map((fault, i) => ({ ...fault, ...changes[i] }))));
   const result = await diagnose(cuts, (plan) =>
-    plan.faults.some(
-      ({ atStep }, i) =>
-        atStep?.step === 'first sync of log' &&
-        atStep.inRecovery &&
-        plan.faults[i + 1]?.kind === 'power' &&
-        plan.faults[i + 1]?.atStep?.sameFile,
-    ),
+    plan.faults
+      .map(summarizeFault)
+      .some(
+        ({ atStep }, i, all) =>
+          atStep?.step === 'first sync of log' &&
+          atStep.inRecovery &&
+          all[i + 1]?.kind === 'power' &&
+          all[i + 1]?.atStep?.sameFile,
+      ),
   );
   expect(listClaims(result)).toEqual([
     [

@@ -1,6 +1,13 @@
 /** Removes or weakens one ingredient of a recipe at a time: a fault, its trigger, the payloads, the uncited operations or a knob. */
 import { joinList } from '../../base/format.ts';
-import { hasStepTriggers } from '../../nemesis/fault.ts';
+import { hasDiskTriggers } from '../../nemesis/fault.ts';
+import {
+  findActivity,
+  findWait,
+  isHandover,
+  withMaintenance,
+  withTrigger,
+} from '../../nemesis/timing-access.ts';
 import { aimAtOneNode } from '../../nemesis/groups.ts';
 import { withSteps } from './plan-trial.ts';
 import { removeKnobs } from '../../runner/plan/plan-server-settings.ts';
@@ -33,7 +40,7 @@ export function listControls(recipe: Recipe): Variant[] {
   };
   return [
     ...withoutPayloads(recipe),
-    ...(hasStepTriggers(steps) ? [timed] : []),
+    ...(hasDiskTriggers(steps) ? [timed] : []),
     ...faults,
     ...withoutUncited(recipe),
     ...withoutMaintenance(recipe),
@@ -46,7 +53,7 @@ export function listWeakenings(recipe: Recipe): Variant[] {
   const { steps, knobs, schedule } = recipe;
   // A background fault or the handovers may be needed by either half, so both keep them.
   const repeated =
-    schedule === undefined ? listRepeated(steps) : steps.filter(({ handover }) => !handover);
+    schedule === undefined ? listRepeated(steps) : steps.filter((step) => !isHandover(step));
   const half = Math.floor(repeated.length / 2);
   const isLong = steps.length > MAX_STEPS;
   const halves = isLong && half > 0 ? [repeated.slice(0, half), repeated.slice(half)] : [];
@@ -78,11 +85,12 @@ export function listWeakenings(recipe: Recipe): Variant[] {
 function listMilder(step: Step, { plan, steps, schedule }: Recipe): [change: string, step: Step][] {
   if (schedule !== undefined) return [];
   const { kind, shape, nodes, links, params } = step;
-  const { maintenance, ...unmaintained } = step;
   const milder: [string, Step][] = [];
-  if (maintenance !== undefined) milder.push(['maintenance', unmaintained]);
+  if (findActivity(step, 'maintenance'))
+    milder.push(['maintenance', withMaintenance(step, undefined)]);
   // The first crash of a chain often only causes the recovery in which the others occur.
-  if (step === steps[0] && step.atStep && steps[1]?.atStep && !steps[1].atStep.sameFile)
+  const [first, second] = steps.slice(0, 2).map((each) => findWait(each, 'disk-operation'));
+  if (step === steps[0] && first && second && !second.at.sameFile)
     milder.push(['trigger', withoutTrigger(step)]);
   const node = links[0]?.[0] ?? nodes[0];
   const isWide =
@@ -104,14 +112,15 @@ function listMilder(step: Step, { plan, steps, schedule }: Recipe): [change: str
 function withoutFaults(steps: readonly Step[], removed: readonly Step[]): Step[] {
   return steps.flatMap((step, i) => {
     if (removed.includes(step)) return [];
-    if (step.atStep === undefined || !removed.includes(steps[i - 1] as Step)) return [step];
-    const { sameFile: _, ...atStep } = step.atStep;
-    return [{ ...step, atStep }];
+    const wait = findWait(step, 'disk-operation');
+    if (wait === undefined || !removed.includes(steps[i - 1] as Step)) return [step];
+    const { sameFile: _, ...at } = wait.at;
+    return [withTrigger(step, { ...wait, at })];
   });
 }
 
-function withoutTrigger({ atStep: _, ...step }: Step): Step {
-  return step;
+function withoutTrigger(step: Step): Step {
+  return findWait(step, 'disk-operation') ? withTrigger(step, undefined) : step;
 }
 
 function withoutPayloads(recipe: Recipe): Variant[] {
@@ -125,9 +134,10 @@ function withoutUncited(recipe: Recipe): Variant[] {
   const { plan, uncited } = recipe;
   if (uncited.length === 0) return [];
   const mix = { ...plan.workload.mix, ...Object.fromEntries(uncited.map((f) => [f, 0])) };
-  const steps = recipe.steps.map(({ after, ...step }) =>
-    after === undefined || uncited.includes(after) ? step : { ...step, after },
-  );
+  const steps = recipe.steps.map((step) => {
+    const name = findWait(step, 'operation')?.name;
+    return name !== undefined && uncited.includes(name) ? withTrigger(step, undefined) : step;
+  });
   const workload = { ...plan.workload, mix };
   return [
     {

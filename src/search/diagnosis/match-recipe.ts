@@ -2,6 +2,8 @@
 import { killsNodes } from '../../nemesis/constraints.ts';
 import { findCommonNode, listRepeated, type Recipe, type Step } from './recipe.ts';
 import { isInternal } from '../trials/symptom.ts';
+import { findWait, isHandover } from '../../nemesis/timing-access.ts';
+import { summarizeFault } from '../../nemesis/fault-summary.ts';
 
 /** `cut` is the recipe of a failed run with all of its faults. */
 export function matchesRecipe(recipe: Recipe, cut: Recipe): boolean {
@@ -37,16 +39,18 @@ function containsSequence(steps: readonly Step[], sequence: readonly Step[]): bo
 /** Returns whether a fault does at least what the needed one does. For example, a power loss also kills its nodes. */
 function covers(step: Step, needed: Step | undefined): boolean {
   if (needed === undefined || step.role !== needed.role) return false;
-  if (needed.handover !== undefined) return step.handover !== undefined;
+  if (isHandover(needed)) return isHandover(step);
   const hasKind = step.kind === needed.kind || (needed.kind === 'kill' && killsNodes(step));
   const isWider = needed.kind !== 'custom' && (needed.shape === 'one' || step.shape === 'all');
   return hasKind && (step.shape === needed.shape || isWider) && hasMoment(step, needed);
 }
 
-function hasMoment({ atStep, maintenance, afterWrites }: Step, needed: Step): boolean {
+function hasMoment(step: Step, needed: Step): boolean {
+  const actual = summarizeFault(step);
+  const { atStep, maintenance } = summarizeFault(needed);
   return (
-    (needed.afterWrites === undefined || afterWrites !== undefined) &&
-    (needed.atStep === undefined || needed.atStep.step === atStep?.step) &&
-    (needed.maintenance === undefined || needed.maintenance === maintenance)
+    (!findWait(needed, 'disk-writes') || findWait(step, 'disk-writes') !== undefined) &&
+    (atStep === undefined || atStep.step === actual.atStep?.step) &&
+    (maintenance === undefined || maintenance === actual.maintenance)
   );
 }

@@ -1,11 +1,17 @@
 import { expect, test } from 'vitest';
 import { REJOIN_NS } from '../../nemesis/constraints.ts';
-import type { Fault } from '../../nemesis/fault.ts';
+import { type Fault, withHealing } from '../../nemesis/fault.ts';
 import { cutRun } from './cut-run.ts';
 import { planTrial, withSteps } from './plan-trial.ts';
 import { nameStep } from './recipe-text.ts';
 import { createRun, parseFaults, S } from './recipe.case.ts';
 import type { CutRun, Recipe } from './recipe.ts';
+
+const HANDOVER = {
+  part: { type: 'handover' },
+  end: { type: 'takeover', updates: 1, minNs: S, holdNs: S },
+} as const;
+const COMPANION = { due: { type: 'with', sequence: 1 } } as const;
 
 const SEEDS = Array.from({ length: 50 }, (_, seed) => seed);
 
@@ -35,8 +41,8 @@ test('repeats a sequence on every node in turn, and keeps its faults on one node
 
 test('checks the recovery after each fault, so that a repetition cannot repair the system', () => {
   const planned = parseFaults('restart:one n1', 'kill:one n2');
-  const recipe = toRecipe(planned.map((fault) => ({ ...fault, checksRecovery: true })));
-  const checks = planTrial(recipe, 1).faults.map(({ checksRecovery }) => checksRecovery);
+  const recipe = toRecipe(planned.map((fault) => withHealing(fault, { checksRecovery: true })));
+  const checks = planTrial(recipe, 1).faults.map(({ healing }) => healing?.checksRecovery);
   expect(new Set(checks)).toEqual(new Set([true]));
 });
 
@@ -44,7 +50,7 @@ test('numbers the repetitions of a consistency failure, so that the replicas are
   const listNumbers = (changes: Partial<Recipe>): unknown[] =>
     planTrial(toRecipe(parseFaults('kill:one n2', 'power:one n2'), changes), 1)
       .faults.slice(0, 4)
-      .map(({ repetition }) => repetition);
+      .map(({ part }) => (part?.type === 'repetition' ? part.number : undefined));
   expect(listNumbers({ symptom: 'consistency' })).toEqual([1, 1, 2, 2]);
   expect(new Set(listNumbers({ symptom: 'crash' }))).toEqual(new Set([undefined]));
 });
@@ -86,7 +92,6 @@ test('keeps the overlap of faults, and a fault that spanned the run', () => {
 });
 
 test('the trial of a run with handovers keeps them all, and loses a shape of fault with its step', () => {
-  const handover = { updates: 1, minNs: S, holdNs: S };
   const faults = parseFaults(
     'partition:majority n1',
     'kill:one n1',
@@ -95,7 +100,7 @@ test('the trial of a run with handovers keeps them all, and loses a shape of fau
     'partition:majority n3',
   ).map((fault) => ({
     ...fault,
-    ...(fault.kind === 'partition' ? { handover } : { accompanies: true as const }),
+    ...(fault.kind === 'partition' ? HANDOVER : COMPANION),
   }));
   const { recipe } = cutRun(createRun(faults))[0] as CutRun;
   const listKinds = (steps: Recipe['steps']) =>
@@ -119,10 +124,10 @@ test('the trial of a run that ended by coverage has a fixed length, and treats a
     'kill:one n2',
   ) as [Fault, Fault, Fault, Fault];
   const faults: Fault[] = [
-    { ...delay, untilLast: true },
-    { ...partition, handover: { updates: 1, minNs: S, holdNs: S }, deadlineNs: 100 * S },
-    { ...kill, accompanies: true },
-    { ...crash, accompanies: true, afterWrites: { count: 1 } },
+    { ...delay, end: { type: 'last' } },
+    { ...partition, ...HANDOVER, deadlineNs: 100 * S },
+    { ...kill, ...COMPANION },
+    { ...crash, ...COMPANION, waits: [{ type: 'disk-writes', count: 1 }] },
   ];
   const coverage = { handovers: 1, updates: 0, minNs: 20 * S, limitNs: 100 * S, handoverNs: S };
   const run = createRun(faults, 9, { coverage, minOps: 10, timeLimitMs: 160_000 });
@@ -133,9 +138,9 @@ test('the trial of a run that ended by coverage has a fixed length, and treats a
   expect(trial.faults).toMatchObject([
     { forNs: 19 * S },
     { deadlineNs: 20 * S },
-    { afterWrites: { count: 1 } },
+    { waits: [{ type: 'disk-writes', count: 1 }] },
   ]);
-  expect(trial.faults[0]).not.toHaveProperty('untilLast');
+  expect(trial.faults[0]?.end).toEqual({ type: 'duration' });
 });
 
 test('the trial of a run with episodes keeps their faults apart from those of the handovers', () => {
@@ -147,12 +152,12 @@ test('the trial of a run with episodes keeps their faults apart from those of th
     'pause:one n3',
   ) as [Fault, Fault, ...Fault[]];
   const faults: Fault[] = [
-    { ...partition, handover: { updates: 1, minNs: S, holdNs: S }, deadlineNs: 100 * S },
-    { ...kill, accompanies: true },
+    { ...partition, ...HANDOVER, deadlineNs: 100 * S },
+    { ...kill, ...COMPANION },
     ...later.map((fault) => ({
       ...fault,
-      episode: { number: 1, action: fault.kind },
-      ...(fault.kind === 'pause' && { accompanies: true as const }),
+      part: { type: 'episode', number: 1, action: fault.kind } as const,
+      ...(fault.kind === 'pause' && COMPANION),
     })),
   ];
   const coverage = { handovers: 1, updates: 0, minNs: S, limitNs: 100 * S, handoverNs: S };

@@ -2,8 +2,22 @@
 import type { NodeName } from '../../base/operation.ts';
 import { type Random, random } from '../../base/random.ts';
 import { killsNodes, REJOIN_NS } from '../../nemesis/constraints.ts';
-import type { StepTrigger } from '../../nemesis/disk-steps.ts';
-import { type Fault, hasHandovers, type Link, numberFaults } from '../../nemesis/fault.ts';
+import {
+  type Fault,
+  hasHandovers,
+  type Link,
+  numberFaults,
+  withFixedTimes,
+} from '../../nemesis/fault.ts';
+import { ON_SCHEDULE, type Part } from '../../nemesis/timing.ts';
+import {
+  findRecoveryNs,
+  findWait,
+  isCompanion,
+  isInEpisode,
+  withSequence,
+  withTrigger,
+} from '../../nemesis/timing-access.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { applyExclusions } from '../../nemesis/exclusions.ts';
 import {
@@ -12,6 +26,7 @@ import {
   overlaps,
   type Recipe,
   type Step,
+  toFault,
   withDuration,
 } from './recipe.ts';
 
@@ -37,13 +52,13 @@ export function planTrial(recipe: Recipe, seed: number): Plan {
   }
   const faults: Fault[] = steps
     .filter(({ isBackground }) => isBackground)
-    .map((step, i) => ({ ...toFault(step), atNs: 0, forNs: endNs, sequence: 2 + i }));
+    .map((step, i) => withSequence({ ...place(step, true, true), atNs: 0, forNs: endNs }, 2 + i));
   for (let turn = 0, atNs = OPENING_NS; atNs < endNs; turn++) {
     const repetition = layOut(recipe, atNs, source);
     // The next repetition may repair a replica before the comparison at the end of the trial.
-    const compared = recipe.symptom === 'consistency' && { repetition: turn + 1 };
-    for (const fault of repetition.faults)
-      faults.push({ ...rotate(fault, peers, turn), ...compared });
+    const part: Part | undefined =
+      recipe.symptom === 'consistency' ? { type: 'repetition', number: turn + 1 } : undefined;
+    for (const fault of repetition.faults) faults.push({ ...rotate(fault, peers, turn), part });
     atNs = repetition.endNs;
   }
   const numbered = numberFaults(faults.filter(({ atNs }) => atNs < endNs));
@@ -57,7 +72,8 @@ export function withSteps(recipe: Recipe, steps: readonly Step[]): Recipe {
   if (steps.length === 0)
     return withDuration(changed, clamp(2 * recipe.plan.timeLimitMs, FAULTLESS_MS));
   const waitNs = listRepeated(steps).reduce(
-    (sum, step) => sum + step.healNs + EXPECTED_WAIT_NS * (step.atStep ? 2 : 1),
+    (sum, step) =>
+      sum + step.healNs + EXPECTED_WAIT_NS * (findWait(step, 'disk-operation') ? 2 : 1),
     0,
   );
   const onceMs = (layOut(changed, 0, random(0)).endNs + waitNs) / 1e6;
@@ -67,10 +83,10 @@ export function withSteps(recipe: Recipe, steps: readonly Step[]): Recipe {
 /** Returns the faults with the kind and the planned shape of a step. A companion needs the partition that it accompanies. */
 function selectLike(schedule: readonly Fault[], steps: readonly Step[]): Fault[] {
   const wanted = schedule.filter(({ id }) => steps.some((step) => step.id === id)).map(nameInPart);
-  const hasPartition = ({ episode }: Fault): boolean =>
-    episode === undefined ? hasHandovers(steps) : wanted.includes('partition:one in episodes');
+  const hasPartition = (fault: Fault): boolean =>
+    isInEpisode(fault) ? wanted.includes('partition:one in episodes') : hasHandovers(steps);
   return schedule.filter(
-    (fault) => wanted.includes(nameInPart(fault)) && (!fault.accompanies || hasPartition(fault)),
+    (fault) => wanted.includes(nameInPart(fault)) && (!isCompanion(fault) || hasPartition(fault)),
   );
 }
 
@@ -93,21 +109,24 @@ function layOut(
   for (const [i, step] of steps.entries()) {
     const idleNs = Math.min(step.atNs - recordedEndNs, gapNs);
     if (isTimed) {
-      const { kind, shape, nodes, links, params, forNs } = step;
       const atNs = endNs + idleNs;
-      faults.push({ id: 0, kind, shape, nodes, links, params, atNs, forNs });
-      endNs = Math.max(endNs, atNs + forNs + step.healNs);
+      faults.push(withFixedTimes(toFault(step), atNs, step.forNs));
+      endNs = Math.max(endNs, atNs + step.forNs + step.healNs);
     } else {
+      const disk = findWait(step, 'disk-operation');
       // The recorded gap before such a fault was the wait for its trigger.
       const isImmediate =
-        step.atStep !== undefined || (step.after !== undefined && step.recoveryNs === undefined);
+        disk !== undefined ||
+        (findWait(step, 'operation') !== undefined && findRecoveryNs(step) === undefined);
       const atNs =
         endNs +
-        (isImmediate && (gapNs === GAP_NS || step.atStep?.inRecovery)
+        (isImmediate && (gapNs === GAP_NS || disk?.at.inRecovery)
           ? 0
           : jitter(Math.max(0, idleNs)));
       const forNs = jitter(step.forNs);
-      faults.push({ ...toFault(step, i === 0, i === steps.length - 1), atNs, forNs, sequence: 1 });
+      faults.push(
+        withSequence({ ...place(step, i === 0, i === steps.length - 1), atNs, forNs }, 1),
+      );
       endNs = atNs + forNs;
     }
     recordedEndNs = Math.max(recordedEndNs, step.atNs + step.forNs + step.healNs);
@@ -116,19 +135,20 @@ function layOut(
 }
 
 /** A repetition neither preempts the previous one nor leaves a restart unfinished. */
-function toFault(step: Step, isFirst = true, isLast = true): Fault {
-  const { healNs: _, role: __, isBackground: ___, isAdded: ____, ...rest } = step;
-  const { episode: _____, repetition: ______, preemptsAfterNs, awaitsRestart, ...fault } = rest;
-  return {
-    ...fault,
-    ...(isFirst && fault.atStep && { atStep: onRunningNode(fault.atStep) }),
-    ...(!isFirst && preemptsAfterNs !== undefined && { preemptsAfterNs }),
-    ...(!isLast && awaitsRestart !== undefined && { awaitsRestart }),
-  };
+function place(step: Step, isFirst: boolean, isLast: boolean): Fault {
+  const fault = isFirst ? onRunningNode(toFault(step)) : toFault(step);
+  const { awaitsRestart: _, ...healing } = fault.healing ?? {};
+  return isLast
+    ? { ...fault, healing: Object.keys(healing).length > 0 ? healing : undefined }
+    : fault;
 }
 
-function onRunningNode({ inRecovery: _, ...trigger }: StepTrigger): StepTrigger {
-  return trigger;
+function onRunningNode(fault: Fault): Fault {
+  const first = fault.due.type === 'preempting' ? { ...fault, due: ON_SCHEDULE.due } : fault;
+  const wait = findWait(fault, 'disk-operation');
+  if (wait === undefined) return first;
+  const { inRecovery: _, ...at } = wait.at;
+  return withTrigger(first, { ...wait, at });
 }
 
 /** File damage is permanent, so it stays on its nodes. It would otherwise add up to a majority. */

@@ -2,6 +2,10 @@
 import { given } from '../../base/given.ts';
 import type { NemesisEvent } from '../../history/event.ts';
 import type { Fault, FaultKind, FaultReport } from '../../nemesis/fault.ts';
+import type { Waits } from '../../nemesis/timing.ts';
+import { findWait, isHandover, isInEpisode, listPrincipals } from '../../nemesis/timing-access.ts';
+import type { FaultSummary } from '../../nemesis/fault-summary.ts';
+import { migrateFault } from '../../runner/run/results/migrate-fault.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { nameStem } from '../../cluster/roles/evidence.ts';
 import { nameInPart, type Step } from './recipe.ts';
@@ -13,13 +17,16 @@ const SMALL_GROUPS: ReadonlySet<string> = new Set(['minority', 'halves', 'majori
 export function summarizeHandovers(steps: readonly Step[]): Step[] {
   return steps
     .filter((step) => step === steps.find((other) => nameInPart(other) === nameInPart(step)))
-    .map((step) => (step.handover === undefined ? { ...step, isBackground: true } : step));
+    .map((step) => (isHandover(step) ? step : { ...step, isBackground: true }));
 }
 
 /** Returns the faults that started, except for those that demonstrably had no effect. */
 export function readSteps(plan: Plan, events: readonly NemesisEvent[]): Step[] {
+  const planned = listPlanned(plan);
   return [...Map.groupBy(events, ({ value }) => value.id).values()].flatMap(([start, stop]) =>
-    start?.f.startsWith('start ') === true && mayHaveEffect(stop) ? toStep(plan, start, stop) : [],
+    start?.f.startsWith('start ') === true && mayHaveEffect(stop)
+      ? toStep(plan, planned, start, stop)
+      : [],
   );
 }
 
@@ -29,38 +36,53 @@ function mayHaveEffect(stop: NemesisEvent | undefined): boolean {
   return bitten !== false || (counters?.['requested'] ?? 0) > 0 || counters?.['left'] === 0;
 }
 
-function toStep(plan: Plan, start: NemesisEvent, stop: NemesisEvent | undefined): Step {
-  const { id, nodes, links, shape, params, maintenance } = start.value as NemesisEvent['value'] &
-    Fault;
+/** A step occurs on its own, so the companion in an episode waits as the fault that it accompanied did. */
+function listPlanned({ faults }: Plan): Fault[] {
+  return listPrincipals(faults).map(({ due, waits }, i) => {
+    const fault = faults[i] as Fault;
+    return isInEpisode(fault) ? { ...fault, due, waits } : fault;
+  });
+}
+
+function toStep(
+  plan: Plan,
+  faults: readonly Fault[],
+  start: NemesisEvent,
+  stop: NemesisEvent | undefined,
+): Step {
+  const { id, nodes, links, shape } = start.value as NemesisEvent['value'] & FaultSummary;
   const kind = start.f.slice('start '.length) as FaultKind;
-  const planned = plan.faults.find((each) => each.id === id && each.kind === kind);
+  const planned = faults.find((each) => each.id === id && each.kind === kind);
   const endNs = Number(stop?.value['endedNs'] ?? start.time);
   // The end of the run may have cut the fault short.
-  const hasFixedLength = planned?.adaptive === undefined && planned?.failoverLimitNs === undefined;
+  const hasFixedLength = planned?.end.type !== 'reaction' && planned?.end.type !== 'failover';
   const plannedNs = hasFixedLength || !stop ? planned?.forNs : undefined;
-  const { awaitsRestart, awaitsServices, checksRecovery, afterWrites } = planned ?? {};
-  const { after, afterOnNode, waitNs, recoveryNs, preemptsAfterNs, handover } = planned ?? {};
   const target = nodes[0] ?? links[0]?.[0];
   const hasRoles = (plan.services?.groups.length ?? 0) > 1;
-  return {
-    id,
+  const recorded = migrateFault({
+    ...(start.value as NemesisEvent['value'] & FaultSummary),
     kind,
     shape: nodes.length === 1 && SMALL_GROUPS.has(shape) ? 'one' : shape,
     nodes: target === undefined && kind !== 'custom' ? 'leader' : nodes,
-    links,
-    params,
     atNs: start.time,
     forNs: Math.max(1e6, plannedNs ?? endNs - start.time),
+  });
+  return {
+    ...recorded,
+    ...(planned && { due: planned.due, waits: readWaits(recorded, planned) }),
+    ...given({ part: planned?.part, healing: planned?.healing }),
     healNs: Math.max(0, (stop?.time ?? endNs) - endNs),
-    ...given({ awaitsRestart, awaitsServices, checksRecovery, afterWrites }),
-    ...given({ after, afterOnNode, waitNs, recoveryNs, preemptsAfterNs, handover }),
-    ...given({ atStep: readTrigger(start, planned), maintenance, episode: planned?.episode }),
     ...(hasRoles && target !== undefined && { role: nameStem(target) }),
-    ...(planned?.atNs === 0 && planned.sequence !== undefined && { isBackground: true }),
+    ...(planned?.atNs === 0 && planned.due.type !== 'time' && { isBackground: true }),
   };
 }
 
-/** Returns the step that a crash has interrupted. The next sync of a file stays the trigger even if it never came. */
-function readTrigger({ value }: NemesisEvent, planned: Fault | undefined): Fault['atStep'] {
-  return planned?.atStep?.sameFile ? planned.atStep : (value['atStep'] as Fault['atStep']);
+/** A step waits for the disk operation that its crash has interrupted. The next sync of a file stays the trigger even if it never came. */
+function readWaits(recorded: Fault, planned: Fault): Waits {
+  const { at, timeoutNs } = findWait(planned, 'disk-operation') ?? {};
+  if (at === undefined) return recorded.waits.length > 0 ? recorded.waits : planned.waits;
+  const actual = at.sameFile ? at : findWait(recorded, 'disk-operation')?.at;
+  return actual === undefined
+    ? []
+    : [{ type: 'disk-operation', at: actual, ...given({ timeoutNs }) }];
 }

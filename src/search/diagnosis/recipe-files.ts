@@ -1,6 +1,7 @@
 /** Stores a recipe in a directory, beside one of its failed trials. */
 import { existsSync, globSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { given } from '../../base/given.ts';
 import { UserError } from '../../base/user-error.ts';
 import { replaceDirectory } from '../../history/replace-directory.ts';
 import { runDirectory } from '../../history/store.ts';
@@ -12,6 +13,7 @@ import { copyRun, type DrawFailure, readFailedRun } from '../trials/failed-run.t
 import type { RecipeReport } from './diagnosis-result.ts';
 import type { Recipe } from './recipe.ts';
 import { selectAnomalies } from '../trials/symptom.ts';
+import { type FlatFault, migrateFault } from '../../runner/run/results/migrate-fault.ts';
 
 const FORMAT = 'hermes-recipe/1';
 export const RECIPE_FILE = 'recipe.json';
@@ -65,9 +67,23 @@ export async function readRecipe(path: string): Promise<StoredRecipe | undefined
     Array.isArray(recipe?.steps) &&
     recipe.plan?.format === 'hermes-plan/1'
   )
-    return { report: { ...report, dir }, recipe: { ...recipe, plan: migratePlan(recipe.plan) } };
+    return { report: { ...report, dir }, recipe: migrateRecipe(recipe) };
   throw new UserError(
     `${file} is not a recipe in a supported format.`,
     'Give a directory that hermes hunt or hermes shrink has written.',
   );
+}
+
+function migrateRecipe({ plan, steps, schedule, ...recipe }: Recipe): Recipe {
+  return {
+    ...recipe,
+    plan: migratePlan(plan),
+    steps: steps.map((step) => {
+      const { healNs, role, isBackground, isAdded } = step;
+      // Earlier releases stored the timing of a step without its sequence, which each trial assigns.
+      const fault = migrateFault('due' in step ? step : { ...(step as FlatFault), sequence: 1 });
+      return { ...fault, healNs, ...given({ role, isBackground, isAdded }) };
+    }),
+    ...(schedule && { schedule: schedule.map(migrateFault) }),
+  };
 }

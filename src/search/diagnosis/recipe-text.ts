@@ -13,6 +13,8 @@ import {
   type Recipe,
   type Step,
 } from './recipe.ts';
+import { findWait, isHandover } from '../../nemesis/timing-access.ts';
+import { summarizeFault } from '../../nemesis/fault-summary.ts';
 
 /** Returns a name such as `kill:one`, or `pause:one of db` if the system has several kinds of services. */
 export function nameStep(step: Step): string {
@@ -21,7 +23,7 @@ export function nameStep(step: Step): string {
 
 /** Adds what the fault interrupts, as in `kill:one before the sync of log`. */
 export function nameWithMoment(step: Step): string {
-  return `${nameStep(step)} ${formatMoment(step)}`.trimEnd();
+  return `${nameStep(step)} ${formatMoment(summarizeFault(step))}`.trimEnd();
 }
 
 /** Returns a name that two sequences share if they have the same kinds of faults, at the same steps, in the same order. */
@@ -53,7 +55,7 @@ export function formatTitle({ steps, plan, schedule }: Recipe): string {
   if (steps.length === 0)
     return `${plan.workload.name}, without faults${plan.final.tour ? ' before the final partitions' : ''}`;
   const name = (step: Step): string =>
-    `${step.handover === undefined ? nameWithMoment(step) : 'moving partitions'}${step.isAdded ? ' (added)' : ''}`;
+    `${isHandover(step) ? 'moving partitions' : nameWithMoment(step)}${step.isAdded ? ' (added)' : ''}`;
   const sequence = listRepeated(steps).map((step, i, all) =>
     i === 0 ? name(step) : `, ${overlaps(step, all[i - 1]) ? 'meanwhile' : 'then'} ${name(step)}`,
   );
@@ -69,18 +71,20 @@ export function formatTitle({ steps, plan, schedule }: Recipe): string {
 }
 
 function describeStep(step: Step, { steps, schedule }: Recipe): string {
-  if (step.handover !== undefined)
+  if (isHandover(step))
     return `${nameStep(step)}: the majority moves after each acknowledged update`;
   if (schedule !== undefined) return `${nameStep(step)}, as in the failed run`;
-  const { nodes, forNs, after, afterOnNode, isBackground, shape } = step;
+  const { nodes, forNs, isBackground, shape } = step;
+  const after = findWait(step, 'operation');
   const target = nodes === 'leader' && shape !== 'leader' ? ' on the leader' : '';
   const length = isBackground ? 'throughout' : `for ${duration(Math.round(forNs / 1e6))}`;
   const trigger =
-    after === undefined ? '' : `, triggered by ${after}${afterOnNode ? ' on that node' : ''}`;
+    after === undefined ? '' : `, triggered by ${after.name}${after.onNode ? ' on that node' : ''}`;
   const torn = step.params['torn'] === 1 ? ' with torn writes' : '';
   // A trial begins with a running node, even if the recipe's first crash was recorded during a recovery.
-  const inRecovery = step.atStep?.inRecovery && step !== listRepeated(steps)[0];
-  const moment = `${formatMoment(step)}${inRecovery ? ' in the recovery' : ''}`;
+  const inRecovery =
+    findWait(step, 'disk-operation')?.at.inRecovery && step !== listRepeated(steps)[0];
+  const moment = `${formatMoment(summarizeFault(step))}${inRecovery ? ' in the recovery' : ''}`;
   return `${nameStep(step)}${target}${torn} ${length}${trigger}${moment && `, ${moment}`}`;
 }
 

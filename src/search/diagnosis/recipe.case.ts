@@ -3,6 +3,8 @@ import type { Anomaly } from '../../checkers/verdict.ts';
 import type { History, HistoryEvent, NemesisEvent } from '../../history/event.ts';
 import { cut } from '../../nemesis/draw.ts';
 import type { Fault, FaultKind } from '../../nemesis/fault.ts';
+import { ON_SCHEDULE } from '../../nemesis/timing.ts';
+import { summarizeFault } from '../../nemesis/fault-summary.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { cutRun, type RunToCut } from './cut-run.ts';
 import type { CutRun } from './recipe.ts';
@@ -18,13 +20,14 @@ export function parseFaults(...texts: readonly string[]): Fault[] {
     const links = kind === 'partition' ? cut(nodes, others) : [];
     const times = { atNs: (2 * i + 1) * S, forNs: S };
     return {
+      ...ON_SCHEDULE,
       id: i + 1,
       kind: kind as FaultKind,
       shape,
       nodes,
       links,
       params: {},
-      sequence: 1,
+      due: { type: 'after', sequence: 1 },
       ...times,
     };
   });
@@ -74,7 +77,8 @@ export function createCut(...faults: readonly string[]): CutRun {
 }
 
 function toEvents(fault: Fault): NemesisEvent[] {
-  const { id, kind, shape, nodes, links, params, atNs, forNs, atStep, maintenance } = fault;
+  const { id, atNs, forNs } = fault;
+  const { kind, shape, nodes, links, params, atStep, maintenance } = summarizeFault(fault);
   const value = {
     id,
     shape,

@@ -4,6 +4,7 @@
  */
 import type { NodeName, OpName } from '../../base/operation.ts';
 import type { Fault } from '../../nemesis/fault.ts';
+import { detach, findEpisode, findWait, isHandover } from '../../nemesis/timing-access.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 
 export interface Recipe {
@@ -34,7 +35,9 @@ export interface Recipe {
 }
 
 /** A fault with the times at which it occurred in a run. */
-export interface Step extends Fault {
+export interface Step extends Fault, StepFacts {}
+
+interface StepFacts {
   /** The time that healing took, which includes a restart. */
   readonly healNs: number;
   /** The name of the affected services, if the system has several kinds. */
@@ -58,16 +61,29 @@ export interface CutRun {
 }
 
 /** Returns a name such as `kill:one`. */
-export function nameShape({ kind, shape, handover, afterWrites }: Fault): string {
-  if (handover !== undefined) return 'handovers';
-  if (afterWrites !== undefined) return `${kind}:${shape} after a disk write`;
+export function nameShape(fault: Fault): string {
+  const { kind, shape } = fault;
+  if (isHandover(fault)) return 'handovers';
+  if (findWait(fault, 'disk-writes')) return `${kind}:${shape} after a disk write`;
   return kind === 'custom' ? shape : [kind, shape].filter(Boolean).join(':');
 }
 
 /** The episodes are another part of a schedule than the handovers, so a recipe may need a shape in only one of them. */
 export function nameInPart(fault: Fault): string {
-  if (fault.episode?.isScripted) return fault.episode.action;
-  return `${nameShape(fault)}${fault.episode === undefined ? '' : ' in episodes'}`;
+  const episode = findEpisode(fault);
+  if (episode?.isScripted) return episode.action;
+  return `${nameShape(fault)}${episode === undefined ? '' : ' in episodes'}`;
+}
+
+/** Returns the fault of a step, which a trial may repeat on its own. */
+export function toFault(step: Step): Fault {
+  const facts: Record<keyof StepFacts, undefined> = {
+    healNs: undefined,
+    role: undefined,
+    isBackground: undefined,
+    isAdded: undefined,
+  };
+  return detach({ ...step, ...facts });
 }
 
 export function listRepeated(steps: readonly Step[]): Step[] {
@@ -84,7 +100,7 @@ export function findCommonNode(steps: readonly Step[]): NodeName | undefined {
 
 /** Returns whether a step starts before the previous one has ended. */
 export function overlaps(step: Step, previous: Step | undefined): boolean {
-  if (previous === undefined || step.preemptsAfterNs !== undefined) return false;
+  if (previous === undefined || step.due.type === 'preempting') return false;
   return step.atNs < previous.atNs + previous.forNs;
 }
 

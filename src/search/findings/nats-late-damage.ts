@@ -4,7 +4,7 @@
  * Earlier damage is repaired from the Raft log, which NATS compacts only after 8 MB. Later damage goes unnoticed,
  * because a restarted replica takes a few seconds to resume serving direct gets.
  */
-import type { Nemesis } from '../../nemesis/fault.ts';
+import type { Nemesis } from '../../nemesis/custom-schedule.ts';
 
 const SECOND = 1e9;
 

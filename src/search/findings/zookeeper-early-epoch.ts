@@ -6,14 +6,14 @@
  *    killed before it logs the missing writes.
  * 3. The leader is killed too. The first node wins the election by its epoch, and truncates the log of the second.
  */
-import type { Fault, Nemesis } from '../../nemesis/fault.ts';
+import type { FaultSpec, Nemesis } from '../../nemesis/custom-schedule.ts';
 
 const SECOND = 1e9;
 
 export default {
   name: 'zookeeper-early-epoch',
   schedule(_, nodes) {
-    const kill = (index: number, fromS: number, forS: number): Fault => ({
+    const kill = (index: number, fromS: number, forS: number): FaultSpec => ({
       id: 0,
       kind: 'kill',
       shape: 'one',

@@ -11,7 +11,7 @@
  */
 import type { NodeName } from '../../base/operation.ts';
 import { cut } from '../../nemesis/draw.ts';
-import type { Fault, Nemesis } from '../../nemesis/fault.ts';
+import type { FaultSpec, Nemesis } from '../../nemesis/custom-schedule.ts';
 
 const SECOND = 1e9;
 /**
@@ -31,7 +31,7 @@ export default {
     ).flat(),
 } satisfies Nemesis;
 
-function round(startNs: number, nodes: readonly NodeName[]): readonly Fault[] {
+function round(startNs: number, nodes: readonly NodeName[]): readonly FaultSpec[] {
   const first = nodes.slice(0, 1);
   const second = nodes.slice(1, 2);
   const pair = { nodes: [...first, ...second], links: cut(first, second) };

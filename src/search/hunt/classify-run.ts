@@ -18,6 +18,8 @@ import { explainNoProgress, hasExcusedCrash, listSuccesses } from '../trials/cla
 import { toAnomaly } from '../../checkers/serial/check-serial.ts';
 import { formatEvidence } from '../../checkers/serial/difference-text.ts';
 import { NOT_ATOMIC } from '../../checkers/serial/serial-events.ts';
+import type { Fault } from '../../nemesis/fault.ts';
+import { findWait } from '../../nemesis/timing-access.ts';
 
 export interface FinishedRun {
   readonly plan: Plan;
@@ -126,7 +128,7 @@ export function classifyRun(
       knob: [...knobs, ...describePayloads(plan)],
       fault: unique(effective.map(({ kind, shape }) => `${kind}:${shape}`)),
       trigger: unique([
-        ...effectivePlanned.flatMap(({ after, onMessage }) => after ?? onMessage?.type ?? []),
+        ...effectivePlanned.flatMap(nameTrigger),
         ...effective.flatMap(({ step }) => step ?? []),
         ...effective.flatMap(({ maintenance }) => maintenance?.name ?? []),
       ]),
@@ -242,4 +244,9 @@ function toSuspicion({ reason, why }: Unknown, plan: Plan): RunFailure {
 
 function unique(items: readonly string[]): string[] {
   return [...new Set(items)].toSorted();
+}
+
+function nameTrigger(fault: Fault): string | [] {
+  const wait = findWait(fault, 'message');
+  return findWait(fault, 'operation')?.name ?? wait?.orOperation ?? wait?.message.type ?? [];
 }

@@ -5,6 +5,7 @@ import { fromKeys } from '../../base/from-keys.ts';
 import { listBugs } from '../../kv/bugs/bug-list.ts';
 import { FINDINGS } from '../../kv/bugs/findings.ts';
 import { hasHandovers } from '../../nemesis/fault.ts';
+import { findWait } from '../../nemesis/timing-access.ts';
 import { FAULT_KINDS } from '../../nemesis/kinds.ts';
 import { makePlan } from '../../runner/plan/make-plan.ts';
 import type { PlanContext } from '../../runner/plan/plan-context.ts';
@@ -492,9 +493,9 @@ test('the first rounds follow store-wide operations, and repeat crashes with and
     { valueBytes: 100_000, args },
   ]);
   const { faults } = await planRun(firsts[6] as PlanRequest, 1, context);
-  expect(new Set(faults.map(({ kind, after }) => `${kind} ${after}`))).toEqual(
-    new Set(['kill compact']),
-  );
+  expect(
+    new Set(faults.map((fault) => `${fault.kind} ${findWait(fault, 'operation')?.name}`)),
+  ).toEqual(new Set(['kill compact']));
 });
 
 test('most rounds assume a shorter failover once a cluster of the user has reacted sooner', async () => {

@@ -106,7 +106,7 @@ async function simulate(
     limits: SIMULATION_CHECK,
     signal,
   });
-  const faults = runRecord.faults.map(({ fault: { maintenance: _, ...fault }, bitten }) => ({
+  const faults = runRecord.faults.map(({ fault, bitten }) => ({
     ...fault,
     bitten,
   }));

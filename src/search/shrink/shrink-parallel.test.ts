@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Fault } from '../../nemesis/fault.ts';
+import { ON_SCHEDULE } from '../../nemesis/timing.ts';
 import { type Failure, followEvidence, shrinkInParallel } from './shrink-parallel.ts';
 import { type ExplicitPlan, sizeOf } from '../trials/explicit-plan.ts';
 
@@ -8,6 +9,7 @@ const S = 1e9;
 
 function fault(id: number): Fault {
   return {
+    ...ON_SCHEDULE,
     id,
     kind: 'pause',
     shape: 'one',

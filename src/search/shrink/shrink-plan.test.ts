@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { PlannedOperation } from '../../runner/clients/pacers.ts';
 import type { Fault } from '../../nemesis/fault.ts';
+import { ON_SCHEDULE } from '../../nemesis/timing.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import { type ExplicitPlan, makeExplicit, sizeOf } from '../trials/explicit-plan.ts';
 import { onlyEvidence, onlyKeys, shrinkPlan, until, withRecordedFaults } from './shrink-plan.ts';
@@ -15,7 +16,7 @@ function fault(id: number, nodes: readonly string[], links: Fault['links'] = [])
     forNs: 1e8,
     params: {},
   } as const;
-  return { ...shape, id, nodes, links };
+  return { ...ON_SCHEDULE, ...shape, id, nodes, links };
 }
 
 function operation(i: number): PlannedOperation {
@@ -191,7 +192,14 @@ test("extracts the workload's operations from a history, without the final reads
 });
 
 test('adaptive faults get their recorded times, and those that never started are dropped', () => {
-  const faults = [1, 2].map((id) => ({ id, atNs: id * 100, forNs: 90, sequence: 1, adaptive: {} }));
+  const faults = [1, 2].map((id) => ({
+    id,
+    atNs: id * 100,
+    forNs: 90,
+    due: { type: 'after', sequence: 1 },
+    waits: [],
+    end: { type: 'reaction' },
+  }));
   const nemesis = [
     { time: 40, value: { id: 1 } },
     { time: 70, value: { id: 1, endedNs: 60 } },
@@ -200,13 +208,16 @@ test('adaptive faults get their recorded times, and those that never started are
     withRecordedFaults({ adaptive: true, faults, final: {} } as never, nemesis as never),
   ).toEqual({
     final: {},
-    faults: [{ id: 1, atNs: 40, forNs: 20 }],
+    faults: [{ ...ON_SCHEDULE, id: 1, atNs: 40, forNs: 20 }],
   });
 });
 
 test('timed faults get their recorded times only if one of them waited for the system', () => {
-  const plan = { faults: [{ id: 1, atNs: 100, forNs: 90 }], final: {} };
+  const plan = { faults: [{ ...ON_SCHEDULE, id: 1, atNs: 100, forNs: 90 }], final: {} };
   const record = (held?: true) =>
     withRecordedFaults(plan as never, [{ time: 400, value: { id: 1, held } }] as never).faults;
-  expect([record(), record(true)]).toEqual([plan.faults, [{ id: 1, atNs: 400, forNs: 90 }]]);
+  expect([record(), record(true)]).toEqual([
+    plan.faults,
+    [{ ...ON_SCHEDULE, id: 1, atNs: 400, forNs: 90 }],
+  ]);
 });

@@ -3,11 +3,11 @@
  * fails. The search in this file tries one candidate at a time until none is left, which suits simulated runs. Real
  * clusters use the same reductions through `shrink-parallel.ts`.
  */
-import { given } from '../../base/given.ts';
 import { reductions } from '../../base/reductions.ts';
 import type { NodeName } from '../../base/operation.ts';
 import type { PlannedOperation } from '../../runner/clients/pacers.ts';
-import type { Fault } from '../../nemesis/fault.ts';
+import { type Fault, withFixedTimes } from '../../nemesis/fault.ts';
+import { isHandover, isInEpisode } from '../../nemesis/timing-access.ts';
 import type { HistoryEvent, NemesisEvent } from '../../history/event.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import {
@@ -47,18 +47,18 @@ export function withRecordedFaults(plan: Plan, nemesis: readonly NemesisEvent[])
   } = withRecordedTour(plan, nemesis);
   const isAdaptive = adaptive !== undefined && plan.sim === undefined;
   const waits =
-    plan.faults.some((each) => each.handover ?? each.episode ?? each.failoverLimitNs) ||
-    nemesis.some(({ value }) => value['held'] === true);
+    plan.faults.some(
+      (each) => isHandover(each) || isInEpisode(each) || each.end.type === 'failover',
+    ) || nemesis.some(({ value }) => value['held'] === true);
   if (!isAdaptive && !waits) return plan;
   const faults = plan.faults.flatMap((fault): Fault[] => {
-    const { id, kind, shape, params, forNs, messageTypes } = fault;
+    const { id, forNs } = fault;
     const [start, stop] = nemesis.filter(({ value }) => value.id === id);
     if (start === undefined) return [];
     // The fault of an episode may have been moved to the leader.
-    const { nodes, links } = fault.episode === undefined ? fault : start.value;
+    const { nodes, links } = isInEpisode(fault) ? start.value : fault;
     const endNs = Number(stop?.value['endedNs'] ?? start.time + forNs);
-    const times = { atNs: start.time, forNs: endNs - start.time };
-    return [{ id, kind, shape, nodes, links, params, ...times, ...given({ messageTypes }) }];
+    return [withFixedTimes({ ...fault, nodes, links }, start.time, endNs - start.time)];
   });
   return { ...rest, faults: faults.sort((a, b) => a.atNs - b.atNs) };
 }

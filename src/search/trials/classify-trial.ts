@@ -2,7 +2,7 @@
 import { getSignature } from '../../checkers/signature.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
 import type { History, HistoryEvent } from '../../history/event.ts';
-import { hasStepTriggers } from '../../nemesis/fault.ts';
+import { hasDiskTriggers } from '../../nemesis/fault.ts';
 import type { FuzzResult } from '../../runner/fuzz-types.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { makeExplicit, type PlanSize, sizeOf } from './explicit-plan.ts';
@@ -48,7 +48,7 @@ export function classifyTrial(expected: Expectation, run: FuzzResult): TrialResu
   const isCutShort =
     onlineViolation?.stopped === true || anomalies.some(({ type }) => type === 'crash');
   const [ineffective] = findMissingFaults(oweKinds(expected.faults), listEffects(faults));
-  const missedSteps = hasStepTriggers(expected.faults) && checkDiskSteps(faults);
+  const missedSteps = hasDiskTriggers(expected.faults) && checkDiskSteps(faults);
   const why =
     explainNoProgress(run) ||
     results.why ||

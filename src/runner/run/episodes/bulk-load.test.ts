@@ -5,7 +5,10 @@ import type { Op, Outcome } from '../../../base/operation.ts';
 import type { Fault } from '../../../nemesis/fault.ts';
 import { createBulkLoad } from './bulk-load.ts';
 
-const FAULT = { id: 1, bulk: { bytes: 4e6, valueBytes: 500_000 } } as Fault;
+const FAULT = {
+  id: 1,
+  during: [{ type: 'large-values', bytes: 4e6, valueBytes: 500_000 }],
+} as unknown as Fault;
 const PLAN = { seed: 1, faults: [FAULT] } as never;
 
 /** Writes for a fault that stops n1. Only n3 accepts writes, each after the time that `bytesPerSecond` allows. */

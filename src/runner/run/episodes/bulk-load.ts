@@ -7,6 +7,7 @@ import type { NodeName, Op, Outcome } from '../../../base/operation.ts';
 import type { System } from '../../../cluster/system.ts';
 import type { Target } from '../../../cluster/target.ts';
 import type { Fault } from '../../../nemesis/fault.ts';
+import { findActivity } from '../../../nemesis/timing-access.ts';
 import type { FaultPhase } from '../../clients/pacers.ts';
 import { RESERVED_KEYS, sleep, withSession } from '../../clients/send.ts';
 import { PayloadCodec } from '../../payloads/payload-codec.ts';
@@ -27,8 +28,9 @@ const FAST_NS = 150e6;
 const RETRY_NS = 50e6;
 
 /** The fault for which values are being written, and the bytes that it still needs. */
-interface Demand extends NonNullable<Fault['bulk']> {
+interface Demand {
   readonly id: number;
+  readonly valueBytes: number;
   bytes: number;
   /** The nodes that the fault has stopped or cut off. */
   avoided: readonly NodeName[];
@@ -40,7 +42,8 @@ export function createBulkLoad(
   context: PlanContext,
   target: Target,
 ): RunExtension | undefined {
-  const isWanted = plan.faults.some(({ bulk }) => bulk) && ownsNodes(context);
+  const isWanted =
+    plan.faults.some((fault) => findActivity(fault, 'large-values')) && ownsNodes(context);
   return isWanted ? new BulkLoad(plan.seed, target) : undefined;
 }
 
@@ -71,7 +74,9 @@ class BulkLoad implements RunExtension {
     this.#isStopped ||= isFollower;
   }
 
-  onFault({ id, bulk }: Fault, nodes: readonly NodeName[], phase: FaultPhase | 'skip'): void {
+  onFault(fault: Fault, nodes: readonly NodeName[], phase: FaultPhase | 'skip'): void {
+    const { id } = fault;
+    const bulk = findActivity(fault, 'large-values');
     if (bulk === undefined || phase === 'skip') return;
     if (this.#demand?.id !== id) this.#demand = { ...bulk, id, avoided: [] };
     this.#demand.avoided = phase === 'start' ? nodes : [];

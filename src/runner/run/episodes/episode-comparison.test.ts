@@ -4,6 +4,7 @@ import type { NodeName } from '../../../base/operation.ts';
 import { checkDivergence } from '../../../checkers/divergence.ts';
 import { recordInMemory } from '../../../history/recorder.ts';
 import type { Fault } from '../../../nemesis/fault.ts';
+import { ON_SCHEDULE } from '../../../nemesis/timing.ts';
 import { makeExplicit } from '../../../search/trials/explicit-plan.ts';
 import { MapSystem } from '../../clients/map-system.case.ts';
 import { FIRST_FRESH_KEY } from '../../clients/send.ts';
@@ -51,6 +52,7 @@ class DefectiveSystem extends MapSystem {
 
 /** The faults leave no gap as long as the deadline of 3 s. */
 const KILLS: readonly Fault[] = Array.from({ length: 8 }, (_, i) => ({
+  ...ON_SCHEDULE,
   id: i + 1,
   kind: 'kill',
   shape: 'one',
@@ -59,7 +61,8 @@ const KILLS: readonly Fault[] = Array.from({ length: 8 }, (_, i) => ({
   nodes: ['n3'],
   links: [],
   params: {},
-  episode: { number: i + 1, action: 'kill' },
+  waits: [{ type: 'busy', timeoutNs: 0 }],
+  part: { type: 'episode', number: i + 1, action: 'kill' },
 }));
 
 const PLAN: Plan = planOf({
@@ -111,7 +114,11 @@ test('a difference that persists without faults is recorded, while the load cont
 });
 
 test('the replicas are compared after each repetition of a recipe', async () => {
-  const faults = KILLS.map(({ episode: _, ...fault }) => ({ ...fault, repetition: fault.id }));
+  const faults = KILLS.map((fault): Fault => ({
+    ...fault,
+    waits: [],
+    part: { type: 'repetition', number: fault.id },
+  }));
   const { anomalies } = await run(losesUntil(10 * SECOND), { ...PLAN, faults });
   expect(anomalies).toMatchObject([{ type: 'divergent', detail: { episode: 1 } }]);
 });

@@ -7,6 +7,7 @@ import type { NodeName } from '../../../base/operation.ts';
 import type { Peek } from '../../../cluster/target.ts';
 import { killsNodes } from '../../../nemesis/constraints.ts';
 import type { Fault } from '../../../nemesis/fault.ts';
+import { isCompanion } from '../../../nemesis/timing-access.ts';
 import { RESERVED_KEYS, sleep } from '../../clients/send.ts';
 import type { WriteTemplate } from '../../clients/write-template.ts';
 import type { Plan } from '../../plan/plan.ts';
@@ -73,20 +74,18 @@ class EpisodeComparison {
       suspendFaults: () => run.suspendFaults(true),
     };
     for (const fault of run.plan.faults) {
-      const number = findEpisode(fault);
-      if (number !== undefined && !fault.accompanies) this.#lastFaults.set(number, fault.id);
+      const number = findPeriod(fault);
+      if (number !== undefined && !isCompanion(fault)) this.#lastFaults.set(number, fault.id);
     }
   }
 
   /** Called when a fault has been healed on `nodes`, or has been left out. */
   onEnded(healed: Fault, nodes: readonly NodeName[], phase: 'stop' | 'skip'): void {
     if (phase === 'stop') this.#healedNs = this.#run.system.nowNs();
-    const number = findEpisode(healed);
+    const number = findPeriod(healed);
     if (number === undefined || this.#hasDiverged) return;
     if (this.#lastFaults.get(number) === healed.id) this.#ending.add(number);
-    const isActive = this.#run
-      .listActiveFaults()
-      .some(({ fault }) => findEpisode(fault) === number);
+    const isActive = this.#run.listActiveFaults().some(({ fault }) => findPeriod(fault) === number);
     if (isActive || !this.#ending.delete(number)) return;
     this.#due = { episode: number, nodes };
     if (!this.#isComparing) void this.#compareWhileDue();
@@ -168,8 +167,8 @@ class EpisodeComparison {
   }
 }
 
-function findEpisode({ episode, repetition }: Fault): number | undefined {
-  return episode?.number ?? repetition;
+function findPeriod({ part }: Fault): number | undefined {
+  return part?.type === 'handover' ? undefined : part?.number;
 }
 
 /**

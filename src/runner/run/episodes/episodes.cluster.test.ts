@@ -8,6 +8,7 @@ import { testDirectory } from '../../../history/directory.case.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { Results } from '../results/results.ts';
 import type { Defect } from '../fixtures/voting-store.case.ts';
+import { findEpisode } from '../../../nemesis/timing-access.ts';
 
 const state = usePrivateStateDirectory();
 afterAll(() => state.remove());
@@ -75,7 +76,7 @@ test(
     expect(summary).toMatch(/n2 crashed .*SIGABRT/);
     // The seed has drawn another node, so the run must have moved the removal to the leader.
     const { faults } = JSON.parse(read('plan.json')) as Plan;
-    const removal = faults.find(({ episode }) => episode?.action === 'member');
+    const removal = faults.find((fault) => findEpisode(fault)?.action === 'member');
     expect(removal?.nodes).toEqual([expect.not.stringMatching('n2')]);
   },
   TIMEOUT_MS,

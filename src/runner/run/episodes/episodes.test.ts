@@ -10,13 +10,20 @@ import type { Plan } from '../../plan/plan.ts';
 import { listUntestedPhases } from './episodes.ts';
 import type { FaultRecord } from '../faults/fault-record.ts';
 import { listUntestedFaults } from '../results/untested-faults.ts';
+import {
+  findWait,
+  isCompanion,
+  isHandover,
+  isInEpisode,
+  withPrecondition,
+} from '../../../nemesis/timing-access.ts';
 
 async function simulate(flags: PlanRequest, amend = (plan: Plan) => plan) {
   const { request, context } = await prepareTest({ runtime: 'sim', ...flags });
   const plan = amend(makePlan(request, TEST_SEED, context));
   const { verdict, runRecord, history } = await simulatePlan(plan);
   const { faults } = runRecord;
-  const actions = faults.filter(({ fault }) => fault.episode && !fault.accompanies);
+  const actions = faults.filter(({ fault }) => isInEpisode(fault) && !isCompanion(fault));
   // Simulated nodes have no disk steps.
   const untested = listUntestedPhases(plan, faults, context).filter(
     (each) => !each.startsWith('crashes at disk operations'),
@@ -55,7 +62,7 @@ test('a fault that is aimed at the leader hits the node that was elected last', 
   const elections = runRecord.changes.filter((change) => change.type === 'role' && change.of);
   const aimed = actions.filter(({ hitsLeader }) => hitsLeader);
   expect(aimed.length).toBeGreaterThan(
-    actions.filter(({ fault }) => fault.episode?.leaders).length / 2,
+    actions.filter(({ fault }) => findWait(fault, 'leader')).length / 2,
   );
   for (const { nodes, startNs } of aimed)
     expect(nodes).toContain(elections.findLast(({ timeNs }) => timeNs <= startNs!)?.node);
@@ -64,7 +71,11 @@ test('a fault that is aimed at the leader hits the node that was elected last', 
 test('the episodes end if a fragile system does not settle, and the rest is not tested', async () => {
   const withoutPatience = (plan: Plan): Plan => ({
     ...plan,
-    faults: plan.faults.map((fault) => (fault.episode ? { ...fault, settleNs: 1 } : fault)),
+    faults: plan.faults.map((fault) =>
+      isInEpisode(fault) && !isCompanion(fault)
+        ? withPrecondition(fault, { type: 'recovered', timeoutNs: 1 })
+        : fault,
+    ),
   });
   const { verdict, actions, untested } = await simulate({ protocol: 'hermes' }, withoutPatience);
   expect(verdict.valid).toBe(true);
@@ -85,7 +96,7 @@ test('a run without handovers lists a planned catch-up that did not occur', asyn
 
 test('with a time limit, the episodes follow the handovers until it is nearly over', async () => {
   const { faults, actions } = await simulate({ protocol: 'raft', timeLimitS: 60, nodes: 3 });
-  const handovers = faults.filter(({ fault }) => fault.handover);
+  const handovers = faults.filter(({ fault }) => isHandover(fault));
   expect(actions[0]!.startNs).toBeGreaterThanOrEqual(handovers.at(-1)!.stopNs!);
   expect(actions[0]!.startNs).toBeLessThan(35e9);
   expect(actions.at(-1)!.stopNs).toBeGreaterThan(55e9);

@@ -8,6 +8,7 @@ import {
   hasHandovers,
   restoresDefaults,
 } from '../../../nemesis/fault.ts';
+import { findEpisode, findWait, isCompanion, isInEpisode } from '../../../nemesis/timing-access.ts';
 import { CATCH_UP } from '../../../nemesis/schedules/episode-scripts.ts';
 import { FAULT_KINDS } from '../../../nemesis/kinds.ts';
 import type { PlanContext } from '../../plan/plan-context.ts';
@@ -53,9 +54,11 @@ export function countEpisodes(
   if (planned.length === 0) return undefined;
   const effective = planned.filter(({ bitten }) => bitten);
   const onLeader = effective.filter(({ hitsLeader }) => hitsLeader);
-  const mayRemove = planned.some(({ fault }) => fault.kind === 'member' && fault.episode?.leaders);
+  const mayRemove = planned.some(
+    ({ fault }) => fault.kind === 'member' && findWait(fault, 'leader'),
+  );
   return {
-    count: new Set(effective.map(({ fault }) => fault.episode?.number)).size,
+    count: new Set(effective.map(({ fault }) => findEpisode(fault)?.number)).size,
     faults: effective.length,
     onLeader: onLeader.length,
     whileBusy: effective.filter(({ startedBy }) => startedBy === 'busy').length,
@@ -66,8 +69,8 @@ export function countEpisodes(
 
 /** The second event is the first fault that starts after the lag has ended. */
 function countCatchUps(records: readonly FaultRecord[]): number {
-  const faults = records.filter(({ fault }) => fault.episode?.action === CATCH_UP);
-  const episodes = Map.groupBy(faults, ({ fault }) => fault.episode?.number).values();
+  const faults = records.filter(({ fault }) => findEpisode(fault)?.action === CATCH_UP);
+  const episodes = Map.groupBy(faults, ({ fault }) => findEpisode(fault)?.number).values();
   return [...episodes].filter(([lag, ...later]) => {
     const { bitten = false, stopNs = Infinity } = lag ?? {};
     return bitten && later.some(({ startNs = 0 }) => startNs >= stopNs);
@@ -76,7 +79,9 @@ function countCatchUps(records: readonly FaultRecord[]): number {
 
 /** Estimates how long the episodes of a plan take. */
 export function expectEpisodesNs(faults: readonly Fault[]): number {
-  return EXPECTED_EPISODE_NS * new Set(faults.flatMap(({ episode }) => episode?.number ?? [])).size;
+  return (
+    EXPECTED_EPISODE_NS * new Set(faults.flatMap((fault) => findEpisode(fault)?.number ?? [])).size
+  );
 }
 
 /** Extends the progress of the handovers to the episodes that follow them. */
@@ -86,7 +91,7 @@ export function addEpisodes(
 ): CoverageProgress {
   const planned = listActions(records);
   if (planned.length === 0) return handovers;
-  const episodes = Map.groupBy(planned, ({ fault }) => fault.episode?.number);
+  const episodes = Map.groupBy(planned, ({ fault }) => findEpisode(fault)?.number);
   const stopsNs = Array.from(episodes.values(), (own) => own.at(-1)?.stopNs ?? []).flat();
   const done = stopsNs.length;
   const startNs = Math.min(...planned.map((record) => record.startNs ?? Infinity));
@@ -130,7 +135,7 @@ export function listUntestedPhases(
           `faults while a node catches up (${omittedActions[CATCH_UP] ?? dropped ?? 'the run was too short'})`,
         ];
   if (!hasHandovers(faults) || findEpisodesNs(faults) === undefined)
-    return faults.some(({ episode }) => episode?.action === CATCH_UP)
+    return faults.some((fault) => findEpisode(fault)?.action === CATCH_UP)
       ? [...phases, ...catchUps]
       : phases;
   const explain = (kind: string): string => {
@@ -146,7 +151,8 @@ export function listUntestedPhases(
   const missing = FAULT_KINDS.filter(
     (kind) =>
       context.capabilities[kind] === true &&
-      (faults.some((fault) => fault.episode && fault.kind === kind) || kind in omittedActions) &&
+      (faults.some((fault) => isInEpisode(fault) && fault.kind === kind) ||
+        kind in omittedActions) &&
       !planned.some(({ fault, bitten }) => bitten && fault.kind === kind),
   );
   const groups = Map.groupBy(missing, (kind) => omittedActions[kind] ?? explain(kind));
@@ -165,7 +171,7 @@ function listUntestedLeaders(
 ): string[] {
   if (subject.target.leader === undefined)
     return plan.target === undefined ? [] : ['faults on the leader (declare "leader")'];
-  const aimed = planned.filter(({ fault, bitten }) => bitten && fault.episode?.leaders);
+  const aimed = planned.filter(({ fault, bitten }) => bitten && findWait(fault, 'leader'));
   const hasMissed = (some: readonly FaultRecord[]): boolean =>
     some.length > 0 && !some.some(({ hitsLeader }) => hitsLeader);
   if (hasMissed(aimed)) return ['faults on the leader (no node reported one)'];
@@ -177,8 +183,8 @@ function listUntestedLeaders(
 /** Returns one record for each action. A paused node may send nothing that its isolation could drop, so the pause suffices. */
 function listActions(records: readonly FaultRecord[]): FaultRecord[] {
   return records.flatMap((record, i) => {
-    if (record.fault.episode === undefined || record.fault.accompanies) return [];
+    if (!isInEpisode(record.fault) || isCompanion(record.fault)) return [];
     const next = records[i + 1];
-    return next?.fault.accompanies && next.bitten ? { ...record, bitten: true } : record;
+    return next?.bitten && isCompanion(next.fault) ? { ...record, bitten: true } : record;
   });
 }

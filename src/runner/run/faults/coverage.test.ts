@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { random } from '../../../base/random.ts';
 import type { HistoryEvent } from '../../../history/event.ts';
 import { numberFaults } from '../../../nemesis/fault.ts';
+import { isHandover } from '../../../nemesis/timing-access.ts';
 import {
   buildHandoverSchedule,
   type HandoverOptions,
@@ -37,7 +38,7 @@ async function run(plan: Plan, electionNs?: number) {
   const system = new ElectingMap();
   if (electionNs !== undefined) system.electionNs = electionNs;
   const { record, history } = await runPlan(plan, system);
-  const handovers = record.faults.filter(({ fault }) => fault.handover);
+  const handovers = record.faults.filter(({ fault }) => isHandover(fault));
   const endNs = handovers.at(-1)?.stopNs as number;
   const invoked = history.events.filter(({ type, final }) => type === 'invoke' && !final);
   const requirements = { schedule: plan, hasHandovers: true, canFailOver: true };

@@ -1,6 +1,7 @@
 /** Measures how far a run has come towards the coverage that ends its faults, and estimates the rest. */
 import type { HistoryEvent } from '../../../history/event.ts';
 import type { CoverageGoal, Fault } from '../../../nemesis/fault.ts';
+import { findHandover, isHandover } from '../../../nemesis/timing-access.ts';
 import type { Access } from '../../clients/updates.ts';
 import type { FaultRecord } from './fault-record.ts';
 
@@ -17,7 +18,7 @@ const PRIOR_WEIGHT = 6;
 export function listUntried(names: readonly string[], faults: readonly FaultRecord[]): string[] {
   const isTried = (name: string): boolean =>
     faults.some(
-      ({ fault, startNs }) => fault.handover?.completes === name && startNs !== undefined,
+      ({ fault, startNs }) => findHandover(fault)?.completes === name && startNs !== undefined,
     );
   return [...new Set(names)].filter((name) => !isTried(name));
 }
@@ -39,7 +40,7 @@ export class CoverageMeter {
   constructor(goal: CoverageGoal, faults: readonly Fault[], nowNs: () => number) {
     this.#goal = goal;
     this.#nowNs = nowNs;
-    this.#fromNs = this.#lastEndNs = faults.find(({ handover }) => handover)?.atNs ?? 0;
+    this.#fromNs = this.#lastEndNs = faults.find(isHandover)?.atNs ?? 0;
   }
 
   get isReached(): boolean {

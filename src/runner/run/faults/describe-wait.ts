@@ -5,7 +5,7 @@ import type { FaultState } from './fault-state.ts';
 /** A shorter wait is part of the usual course of a run. */
 const NOTICED_NS = 2e9;
 
-const WAITS: Readonly<Partial<Record<NonNullable<FaultState['waits']>, string>>> = {
+const WAITS: Readonly<Partial<Record<NonNullable<FaultState['waitsFor']>, string>>> = {
   settling: 'the system to settle',
   recovery: 'the system to serve again',
   leader: 'a node to report a leader',
@@ -28,8 +28,8 @@ function findWaitStartNs({ state, waitsSinceNs, startNs, endNs }: FaultState): n
   return state === 'stopping' ? endNs : undefined;
 }
 
-function nameAwaited({ fault, state, waits }: FaultState): string | undefined {
-  if (state === 'planned') return waits && WAITS[waits];
+function nameAwaited({ fault, state, waitsFor }: FaultState): string | undefined {
+  if (state === 'planned') return waitsFor && WAITS[waitsFor];
   if (fault.kind !== 'member')
     return state === 'stopping' && KINDS[fault.kind].restarts ? 'to restart' : undefined;
   if (fault.shape === 'add') return 'to join and leave again';

@@ -1,16 +1,29 @@
 /** The faults of a run hit only a system that serves, and its load lasts as long as they do. */
 import { expect, test } from 'vitest';
 import { random } from '../../../base/random.ts';
-import { FAILOVER_SEQUENCE, type Fault, type FaultReport } from '../../../nemesis/fault.ts';
+import type { Fault, FaultReport } from '../../../nemesis/fault.ts';
+import { ON_SCHEDULE } from '../../../nemesis/timing.ts';
 import { MapSystem } from '../../clients/map-system.case.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { planOf, runPlan } from '../fixtures/map-plan.case.ts';
 import { listUnmet } from '../verdict/run-requirements.ts';
 
 const FAILOVER_NS = 1e9;
+const FAILOVER_TEST = {
+  due: { type: 'after', sequence: -1 },
+  end: { type: 'failover', limitNs: 5e9 },
+} as const;
 const PAUSES = Array.from({ length: 8 }, (_, i): Fault => {
   const selection = { nodes: [`n${1 + (i % 3)}`], links: [], params: {} };
-  return { id: i + 1, kind: 'pause', shape: 'one', atNs: 1e9 + i * 2e9, forNs: 1e9, ...selection };
+  return {
+    ...ON_SCHEDULE,
+    id: i + 1,
+    kind: 'pause',
+    shape: 'one',
+    atNs: 1e9 + i * 2e9,
+    forNs: 1e9,
+    ...selection,
+  };
 });
 
 /** Every node refuses all requests between the two times. */
@@ -61,7 +74,10 @@ test('no fault starts during an outage, and the later ones keep their gaps and t
 });
 
 test('a fault that is meant to interrupt a recovery does not wait', async () => {
-  const faults = PAUSES.map((fault) => ({ ...fault, preemptsAfterNs: 0 }));
+  const faults = PAUSES.map((fault): Fault => ({
+    ...fault,
+    due: { type: 'preempting', sequence: fault.id, afterNs: 0 },
+  }));
   const { record } = await run({ faults }, [2e9, 20e9]);
   expect(record.faults.map(({ startNs }) => startNs)).toEqual(PAUSES.map(({ atNs }) => atNs));
 });
@@ -111,8 +127,7 @@ test.each([
   const system = new MapSystem({ seed: 1, nodes: 3 });
   const faults = PAUSES.slice(0, 2).map((fault) => ({
     ...fault,
-    sequence: FAILOVER_SEQUENCE,
-    failoverLimitNs: 5e9,
+    ...FAILOVER_TEST,
   }));
   const countAttempts = () => system.injected.filter(({ nodes }) => nodes[0] === 'n1').length;
   const weaken = (done: (report: FaultReport) => void) => (report: FaultReport) =>
@@ -143,14 +158,14 @@ test.each([
   [1, [expect.stringMatching(/^requested: --max-outage was not tested, because no client sent/)]],
   [2, []],
 ])('a failover test with %i clients leaves %j', async (count, expected) => {
-  const faults = [{ ...(PAUSES[0] as Fault), sequence: FAILOVER_SEQUENCE, failoverLimitNs: 5e9 }];
+  const faults = [{ ...(PAUSES[0] as Fault), ...FAILOVER_TEST }];
   const clients = { count, timeoutMs: 300, pacing: { opsPerSecond: 50 } };
   const { unmet } = await run({ faults, clients, maxOutageMs: 3000 });
   expect(unmet).toEqual(expected);
 });
 
 test('a failover that misses the limit of --max-outage is no pass', async () => {
-  const faults = [{ ...(PAUSES[0] as Fault), sequence: FAILOVER_SEQUENCE, failoverLimitNs: 5e9 }];
+  const faults = [{ ...(PAUSES[0] as Fault), ...FAILOVER_TEST }];
   const { unmet } = await run({ faults, maxOutageMs: 3000 }, [1e9, 7e9]);
   expect(unmet).toEqual([
     expect.stringMatching(/^requested: the other nodes acknowledged no update/),

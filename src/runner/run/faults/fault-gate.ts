@@ -47,9 +47,9 @@ export class FaultGate {
 
   /** Returns whether a fault may start now. Otherwise, it becomes due again later. */
   admits(entry: FaultState): boolean {
-    const { atNs, sequence } = entry.fault;
+    const { atNs, due } = entry.fault;
     if (this.blocks(entry)) this.#hold(entry);
-    else if (sequence === undefined && this.#run.nowNs() < atNs) this.#arm(entry, atNs);
+    else if (due.type === 'time' && this.#run.nowNs() < atNs) this.#arm(entry, atNs);
     else return true;
     return false;
   }
@@ -83,12 +83,12 @@ export class FaultGate {
   #release(): void {
     const nowNs = this.#run.nowNs();
     for (const entry of this.#run.entries)
-      if (entry.state === 'planned' && entry.fault.sequence === undefined)
+      if (entry.state === 'planned' && entry.fault.due.type === 'time')
         entry.fault = delayFault(entry.fault, nowNs - (this.#heldSinceNs ?? nowNs));
     for (const entry of this.#held) {
-      entry.waits = undefined;
-      const { atNs, sequence } = entry.fault;
-      if (entry.state === 'planned') this.#arm(entry, sequence === undefined ? atNs : nowNs);
+      entry.waitsFor = undefined;
+      const { atNs, due } = entry.fault;
+      if (entry.state === 'planned') this.#arm(entry, due.type === 'time' ? atNs : nowNs);
     }
     this.#held.clear();
     this.#heldSinceNs = undefined;

@@ -2,7 +2,15 @@
 import type { NodeName } from '../../../base/operation.ts';
 import type { System } from '../../../cluster/system.ts';
 import { killsNodes } from '../../../nemesis/constraints.ts';
-import { type Fault, type FaultReport, hasStepTriggers } from '../../../nemesis/fault.ts';
+import {
+  type Fault,
+  type FaultReport,
+  hasDiskTriggers,
+  withHealing,
+} from '../../../nemesis/fault.ts';
+import type { DiskOperationWait } from '../../../nemesis/timing.ts';
+import { findActivity, findWait } from '../../../nemesis/timing-access.ts';
+import type { StepTrigger } from '../../../nemesis/disk-steps.ts';
 import type { StepCoverage } from '../../../nemesis/step-coverage.ts';
 import type { FaultState } from './fault-state.ts';
 import { repeatMaintenance } from './maintenance.ts';
@@ -19,14 +27,14 @@ export class FaultMoments {
 
   constructor(system: MomentSystem, faults: readonly Fault[], earlier: StepCoverage | undefined) {
     this.#system = system;
-    if (system.disks !== undefined && hasStepTriggers(faults))
+    if (system.disks !== undefined && hasDiskTriggers(faults))
       this.steps = new StepTriggers(system.disks, JSON.stringify(faults), earlier);
   }
 
   /** Repeats the fault's maintenance operation, if it has one, until `isOver` returns true. */
   async maintain(entry: FaultState, isOver: () => boolean): Promise<void> {
     const { maintain, nodes } = this.#system;
-    const { maintenance: name } = entry.fault;
+    const name = findActivity(entry.fault, 'maintenance')?.name;
     if (name === undefined || maintain === undefined) return;
     const node = entry.nodes[0] ?? (nodes[entry.fault.id % nodes.length] as NodeName);
     entry.maintenance = { name, succeeded: 0 };
@@ -35,23 +43,24 @@ export class FaultMoments {
   }
 
   /** Calls `begin` once the fault's node has stopped before a step. The node is released if the fault cannot start then. */
-  async awaitStep(
+  async awaitDiskOperation(
+    { at, timeoutNs, orSkip }: DiskOperationWait,
     entry: FaultState,
     { isOver, isPostponed }: Record<'isOver' | 'isPostponed', () => boolean>,
     begin: () => void,
   ): Promise<void> {
     const { steps } = this;
-    const { atStep, whileLagging, waitNs } = entry.fault;
     const [node] = entry.nodes;
-    if (steps === undefined || node === undefined || atStep === undefined) return begin();
-    if (!this.#armed.has(entry)) {
-      if (whileLagging) return begin();
+    if (steps === undefined || node === undefined) return begin();
+    if (this.#armed.has(entry)) void this.maintain(entry, isOver);
+    else {
+      if (orSkip) return begin();
       await steps.awaitRecoveries();
       await this.maintain(entry, isOver);
       await steps.disarm(node);
-      await steps.arm(node, atStep);
+      await steps.arm(node, at);
     }
-    const step = await steps.awaitStep(node, waitNs);
+    const step = await steps.awaitStep(node, timeoutNs);
     if (isOver() || isPostponed()) void steps.disarm(node);
     else entry.step = step;
     if (!isOver()) begin();
@@ -68,11 +77,11 @@ export class FaultMoments {
     const { steps } = this;
     if (steps === undefined) return inject(fault, done);
     // A node that stops at a step of its recovery never responds.
-    const restart = trapsRecovery(entry, next) && { awaitsRestart: false };
-    inject({ ...fault, ...restart }, (report) => {
+    const isTrapped = findRecoveryTrap(entry, next) !== undefined;
+    inject(isTrapped ? withHealing(fault, { awaitsRestart: false }) : fault, (report) => {
       const killed = killsNodes(fault) && report.error === undefined ? report.nodes : [];
       if (!killed.includes(nodes[0] as NodeName)) entry.step = undefined;
-      const trapped = fault.atStep === undefined ? [] : nodes;
+      const trapped = findWait(fault, 'disk-operation') ? nodes : [];
       const updates = [...new Set([...trapped, ...killed])].map((node, i) =>
         killed.includes(node)
           ? steps.onCrash(node, i === 0 ? step : undefined)
@@ -85,14 +94,19 @@ export class FaultMoments {
 
   /** Calls `heal`, after setting the trap of the next fault if that waits for a step of the recovery. */
   beforeHealing(entry: FaultState, next: FaultState | undefined, heal: () => void): void {
-    if (this.steps === undefined || !next?.fault.atStep || !trapsRecovery(entry, next))
-      return heal();
+    const trap = findRecoveryTrap(entry, next);
+    if (this.steps === undefined || next === undefined || trap === undefined) return heal();
     this.#armed.add(next);
-    void this.steps.arm(next.nodes[0] as NodeName, next.fault.atStep).then(heal);
+    void this.steps.arm(next.nodes[0] as NodeName, trap).then(heal);
   }
 }
 
-function trapsRecovery({ fault, nodes }: FaultState, next: FaultState | undefined): boolean {
+/** Returns the disk operation at which the next fault interrupts the recovery from this one, if it does. */
+function findRecoveryTrap(
+  { fault, nodes }: FaultState,
+  next: FaultState | undefined,
+): StepTrigger | undefined {
+  const at = next && findWait(next.fault, 'disk-operation')?.at;
   const isSameNode = nodes.some((node) => node === next?.nodes[0]);
-  return next?.fault.atStep?.inRecovery === true && isSameNode && killsNodes(fault);
+  return at?.inRecovery && isSameNode && killsNodes(fault) ? at : undefined;
 }

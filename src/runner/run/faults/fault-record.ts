@@ -2,7 +2,8 @@
 import { given } from '../../../base/given.ts';
 import type { NodeName } from '../../../base/operation.ts';
 import type { NemesisEvent } from '../../../history/event.ts';
-import { FAILOVER_SEQUENCE, type Fault, isLongOutage, type Link } from '../../../nemesis/fault.ts';
+import { type Fault, isLongOutage, type Link } from '../../../nemesis/fault.ts';
+import { type FaultSummary, summarizeFault } from '../../../nemesis/fault-summary.ts';
 import { formatFault } from '../../../nemesis/fault-text.ts';
 import type { MaintenanceRecord } from './maintenance.ts';
 
@@ -79,22 +80,21 @@ export interface FaultRecord {
 
 /** Formats a fault with the nodes, the links and the step that it actually affected. */
 export function formatFaultRecord(record: FaultRecord, allNodes: readonly NodeName[]): string {
-  const { atStep: _, maintenance: __, ...fault } = record.fault;
-  const { nodes, links } = record;
-  return formatFault({ ...fault, ...describeMoment(record), nodes, links }, allNodes);
+  return formatFault(summarizeRecord(record), allNodes);
 }
 
-/** Returns the step and the maintenance operation that a fault has actually interrupted. */
-export function describeMoment({
+/** Describes a fault with what it has actually affected and interrupted. */
+export function summarizeRecord({
   fault,
+  nodes,
+  links,
   step,
   maintenance,
-}: FaultRecord): Pick<Fault, 'atStep' | 'maintenance'> {
-  const { sameFile: _, ...trigger } = fault.atStep ?? {};
-  return given({
-    atStep: step === undefined ? undefined : { ...trigger, step },
-    maintenance: maintenance?.name,
-  });
+}: FaultRecord): FaultSummary & Pick<FaultRecord, 'nodes'> {
+  const { atStep: planned = {}, maintenance: _, ...summary } = summarizeFault(fault);
+  const { sameFile: __, ...trigger } = planned;
+  const atStep = step === undefined ? undefined : { ...trigger, step };
+  return { ...summary, nodes, links, ...given({ atStep, maintenance: maintenance?.name }) };
 }
 
 /** Describes the start or the end of a fault for the history. */
@@ -102,17 +102,25 @@ export function toNemesisValue(
   record: FaultRecord,
   phase: 'start' | 'stop',
 ): NemesisEvent['value'] {
-  const { id, shape, params } = record.fault;
-  const { nodes, links, counters, details, bitten, error, held, endNs: endedNs } = record;
+  const { shape, nodes, links, params, atStep, maintenance } = summarizeRecord(record);
+  const { fault, counters, details, bitten, error, held, endNs: endedNs } = record;
   const measurements =
     phase === 'stop'
       ? { endedNs, counters, bitten, ...given({ details, error }) }
       : given({ held });
-  return { id, shape, nodes, links, params, ...describeMoment(record), ...measurements };
+  return {
+    id: fault.id,
+    shape,
+    nodes,
+    links,
+    params,
+    ...given({ atStep, maintenance }),
+    ...measurements,
+  };
 }
 
 export function isFailoverTest({ fault }: FaultRecord): boolean {
-  return fault.sequence === FAILOVER_SEQUENCE;
+  return fault.end.type === 'failover';
 }
 
 /** Returns how long a fault was in force, without the time that healing it took. */

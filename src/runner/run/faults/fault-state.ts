@@ -3,6 +3,7 @@ import type { NodeName } from '../../../base/operation.ts';
 import { redact } from '../../../base/secrets.ts';
 import { killsNodes } from '../../../nemesis/constraints.ts';
 import type { Fault, FaultReport } from '../../../nemesis/fault.ts';
+import { isCompanion, isHandover, isInEpisode } from '../../../nemesis/timing-access.ts';
 import type { EndCause, FaultRecord } from './fault-record.ts';
 
 export type FaultState = { -readonly [K in keyof FaultRecord]: FaultRecord[K] } & {
@@ -12,7 +13,7 @@ export type FaultState = { -readonly [K in keyof FaultRecord]: FaultRecord[K] } 
    * trigger never came or that running pods were still recovering, so the fault starts once no other fault is active.
    * `recovery` means that the system is down. The others are the stages of a start condition, which only the progress shows.
    */
-  waits: 'trigger' | 'idle' | 'settling' | 'leader' | 'load' | 'recovery' | undefined;
+  waitsFor: 'trigger' | 'idle' | 'settling' | 'leader' | 'load' | 'recovery' | undefined;
   waitsSinceNs?: number;
   /** Whether the fault started late, because running pods were still recovering or the faults were suspended. */
   postponed: boolean;
@@ -36,7 +37,7 @@ export function initialState(fault: Fault): FaultState {
     bitten: false,
     error: undefined,
     state: 'planned',
-    waits: undefined,
+    waitsFor: undefined,
     postponed: false,
     cutShort: undefined,
     continued: false,
@@ -68,8 +69,7 @@ export function isActive({ state }: FaultState): boolean {
 
 /** A schedule has more handovers and episodes than it expects to use, so those that have expired are not missing from the run. */
 export function isUnused({ fault, state, startNs, error }: FaultState): boolean {
-  const { handover, episode, accompanies } = fault;
-  const isOptional = handover !== undefined || episode !== undefined || accompanies === true;
+  const isOptional = isHandover(fault) || isInEpisode(fault) || isCompanion(fault);
   return isOptional && state === 'off' && startNs === undefined && error === undefined;
 }
 
@@ -83,5 +83,5 @@ export function isCrashed({ fault, nodes }: FaultState, node?: NodeName): boolea
  * to prevent. Sequences are meant to overlap.
  */
 export function mayStartLate({ fault }: FaultState, entries: readonly FaultState[]): boolean {
-  return fault.sequence !== undefined || !entries.some(isActive);
+  return fault.due.type !== 'time' || !entries.some(isActive);
 }

@@ -1,12 +1,8 @@
 /** Plans handovers, and provides a map that needs an election after each. */
 import type { NodeName } from '../../../base/operation.ts';
 import type { Session } from '../../../cluster/system.ts';
-import {
-  type Fault,
-  type FaultReport,
-  type Handover,
-  numberFaults,
-} from '../../../nemesis/fault.ts';
+import { type Fault, type FaultReport, numberFaults } from '../../../nemesis/fault.ts';
+import { ON_SCHEDULE, type Takeover, type Waits } from '../../../nemesis/timing.ts';
 import { MapSystem } from '../../clients/map-system.case.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { planOf } from '../fixtures/map-plan.case.ts';
@@ -54,8 +50,19 @@ export class ElectingMap extends MapSystem {
   }
 }
 
+export const SETTLED: Waits = [{ type: 'settled', timeoutNs: 30e9, fallbackNs: 600e6 }];
+
+/** Returns a fault that accompanies the handover, and is otherwise like it. */
+export function toCompanion(handover: Fault, changes: Partial<Fault>): Fault {
+  return { ...handover, ...ON_SCHEDULE, due: { type: 'with', sequence: 1 }, ...changes };
+}
+
 /** Returns handovers that cut off each node in turn, the first one after 0.5 s. */
-export function listHandovers(count: number, more: Partial<Handover> = {}): Fault[] {
+export function listHandovers(
+  count: number,
+  more: Partial<Takeover> = {},
+  waits: Waits = [],
+): Fault[] {
   return Array.from({ length: count }, (_, i) => ({
     id: 0,
     kind: 'partition',
@@ -65,8 +72,10 @@ export function listHandovers(count: number, more: Partial<Handover> = {}): Faul
     params: {},
     atNs: 500e6 + i * 600e6,
     forNs: 3e9,
-    sequence: 1,
-    handover: { updates: 1, awaitsRead: true, minNs: 0, holdNs: 600e6, ...more },
+    due: { type: 'after', sequence: 1 },
+    waits,
+    part: { type: 'handover' },
+    end: { type: 'takeover', updates: 1, awaitsRead: true, minNs: 0, holdNs: 600e6, ...more },
   }));
 }
 

@@ -4,6 +4,8 @@ import type { Fault } from '../../../nemesis/fault.ts';
 import { MapSystem } from '../../clients/map-system.case.ts';
 import type { FaultRecord } from './fault-record.ts';
 import {
+  SETTLED,
+  toCompanion,
   ElectingMap,
   ELECTION_NS,
   INJECTION_NS,
@@ -17,9 +19,9 @@ type Timed = FaultRecord & Times;
 
 const [FIRST, SECOND, THIRD] = listHandovers(3) as [Fault, Fault, Fault];
 
-function accompany({ handover: _, ...fault }: Fault, delayNs: number, forNs = 3e9): Fault {
+function accompany(fault: Fault, delayNs: number, forNs = 3e9): Fault {
   const atNs = fault.atNs + delayNs;
-  return { ...fault, kind: 'kill', shape: 'one', atNs, forNs, accompanies: true };
+  return toCompanion(fault, { kind: 'kill', shape: 'one', atNs, forNs });
 }
 
 async function run(
@@ -50,7 +52,7 @@ test.each([
   const system = new ElectingMap();
   system.electionNs = ns;
   const [first] = listHandovers(1, { minNs: 1e9 }) as [Fault];
-  const waiting: Fault = { ...accompany(first, 1e6), afterTakeover: true };
+  const waiting: Fault = { ...accompany(first, 1e6), waits: [{ type: 'takeover' }] };
   const [handover, companion] = await run([first, waiting], 60_000, system);
   const { takeoverMs = first.forNs / 1e6 } = handover.counters;
   expect(Math.abs((companion.startNs - handover.startNs) / 1e6 - takeoverMs)).toBeLessThan(15);
@@ -139,7 +141,7 @@ test.each([
   const system = new ElectingMap();
   const settled = (_ms: number, done: () => void) => system.at(system.nowNs() + 200e6, done);
   if (settleNs !== undefined) Object.assign(system, { settled });
-  const [first, second] = await run(listHandovers(6, { settleNs: 30e9 }), 60_000, system);
+  const [first, second] = await run(listHandovers(6, {}, SETTLED), 60_000, system);
   expect(first.endNs - first.startNs).toBeLessThan(2 * ELECTION_NS);
   expect(second.startNs - first.stopNs).toBe(settleNs ?? 600e6);
   expect(second.counters).toHaveProperty('takeoverMs');

@@ -4,6 +4,7 @@ import type { Recorder } from '../../../history/recorder.ts';
 import { type FaultRecord, toNemesisValue } from './fault-record.ts';
 import { applyReport, type FaultState, initialState } from './fault-state.ts';
 import type { RunClock } from '../run-clock.ts';
+import { ON_SCHEDULE } from '../../../nemesis/timing.ts';
 
 interface RecordedRun {
   readonly recorder: Pick<Recorder, 'nemesis'>;
@@ -40,7 +41,7 @@ export class ManualFaults {
   take({ phase, fault, report }: ManualFault): void {
     // The supervisor repeats the active faults when a run begins to listen.
     if (phase === 'start' && this.#entries.has(fault.id)) return;
-    if (phase === 'start') this.#entries.set(fault.id, initialState(fault));
+    if (phase === 'start') this.#entries.set(fault.id, initialState({ ...fault, ...ON_SCHEDULE }));
     const entry = this.#entries.get(fault.id);
     if (entry === undefined) return;
     applyReport(entry, report);

@@ -2,11 +2,13 @@ import { expect, test } from 'vitest';
 import type { NodeInfo } from '../../../cluster/target/node-info.ts';
 import type { HistoryEvent } from '../../../history/event.ts';
 import type { Fault, FaultReport } from '../../../nemesis/fault.ts';
+import { ON_SCHEDULE } from '../../../nemesis/timing.ts';
 import { createClassifier } from '../../clients/updates.ts';
 import { NemesisRun } from './nemesis-run.ts';
 import { listUnmet } from '../verdict/run-requirements.ts';
 
 const PAUSE: Fault = {
+  ...ON_SCHEDULE,
   id: 1,
   kind: 'pause',
   shape: 'all',

@@ -1,12 +1,22 @@
 import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { type Fault, type FaultReport, numberFaults } from '../../../nemesis/fault.ts';
+import {
+  type Due,
+  type Episode,
+  ON_SCHEDULE,
+  type OperationWait,
+  type Trigger,
+  type Waits,
+} from '../../../nemesis/timing.ts';
+import { withSequence, withTrigger } from '../../../nemesis/timing-access.ts';
 import type { HistoryEvent, NemesisEvent } from '../../../history/event.ts';
 import { addUpgradeSteps } from '../../../nemesis/schedules/upgrade-schedule.ts';
 import type { NodeInfo } from '../../../cluster/target/node-info.ts';
 import { NemesisRun } from './nemesis-run.ts';
 
 const CUT: Fault = {
+  ...ON_SCHEDULE,
   id: 1,
   kind: 'partition',
   shape: 'one',
@@ -16,6 +26,8 @@ const CUT: Fault = {
   links: [['n1', 'n2']],
   params: {},
 };
+const COMPACT: OperationWait = { type: 'operation', name: 'compact', timeoutNs: CUT.forNs };
+const OWN_WRITE: OperationWait = { ...COMPACT, name: 'write', onNode: true };
 const STILL_ON: Partial<FaultReport> = { bitten: false, left: true, error: 'it is still on: busy' };
 
 /** Builds a system in virtual time whose first `stuck` attempts to heal a fault fail. */
@@ -90,7 +102,7 @@ test('reports a fault that cannot be healed, and finishes the run', () => {
 });
 
 test('injects a triggered fault right after the next matching operation', () => {
-  const waiting = { ...CUT, after: 'compact' };
+  const waiting = withTrigger(CUT, COMPACT);
   const injected = (...entries: readonly (readonly [ns: number, f: string])[]) => {
     const { run, system, untilIdle } = createFixture(0, waiting);
     run.start();
@@ -105,7 +117,7 @@ test('injects a triggered fault right after the next matching operation', () => 
 });
 
 test('never overlaps triggered faults, whether or not their operation occurs', () => {
-  const waiting = { ...CUT, after: 'compact' };
+  const waiting = withTrigger(CUT, COMPACT);
   const { run, system, untilIdle } = createFixture(0, waiting, { ...waiting, id: 2, atNs: 2.2e9 });
   run.start();
   for (const ns of [1.9e9, 2.5e9]) system.at(ns, () => succeed(run, 'compact'));
@@ -134,9 +146,9 @@ test('neither injects nor heals anything after the system is gone', () => {
 });
 
 test('a fault that is healed late delays the rest of its sequence, but no other', () => {
-  const first = { ...CUT, sequence: 1 };
+  const first = withSequence(CUT, 1);
   const second = { ...first, id: 2, atNs: 2.5e9 };
-  const { run, untilIdle } = createFixture(2, first, second, { ...second, id: 3, sequence: 2 });
+  const { run, untilIdle } = createFixture(2, first, second, withSequence({ ...second, id: 3 }, 2));
   run.start();
   untilIdle();
   expect(run.records.map(({ startNs, stopNs }) => [startNs, stopNs])).toEqual([
@@ -146,8 +158,8 @@ test('a fault that is healed late delays the rest of its sequence, but no other'
   ]);
 });
 
-test('a triggered fault of a sequence may overlap another, and waits no longer than waitNs', () => {
-  const triggered = { ...CUT, id: 2, sequence: 2, after: 'compact', waitNs: 3e9 };
+test('a triggered fault of a sequence may overlap another, and waits no longer than its timeout', () => {
+  const triggered = withTrigger(withSequence({ ...CUT, id: 2 }, 2), { ...COMPACT, timeoutNs: 3e9 });
   const faults = [{ ...CUT, forNs: 9e9 }, triggered, { ...triggered, id: 3, atNs: 2e9 }];
   const { run, system, untilIdle } = createFixture(0, ...faults);
   run.start();
@@ -157,12 +169,11 @@ test('a triggered fault of a sequence may overlap another, and waits no longer t
 });
 
 test('the gap in a sequence begins at the next success, or when recoveryNs has passed', () => {
-  const faults = [1, 2, 3].map((id) => ({
+  const faults = [1, 2, 3].map((id): Fault => ({
     ...CUT,
     id,
     atNs: id * 1.5e9,
-    sequence: 1,
-    recoveryNs: 4e9,
+    due: { type: 'after', sequence: 1, recoveryNs: 4e9 },
   }));
   const { run, system, untilIdle } = createFixture(0, ...faults);
   run.start();
@@ -172,11 +183,7 @@ test('the gap in a sequence begins at the next success, or when recoveryNs has p
 });
 
 test('a fault can wait for an operation on its own node', () => {
-  const { run, system, untilIdle } = createFixture(0, {
-    ...CUT,
-    after: 'write',
-    afterOnNode: true,
-  });
+  const { run, system, untilIdle } = createFixture(0, withTrigger(CUT, OWN_WRITE));
   run.start();
   system.at(1.2e9, () => succeed(run, 'write', 'n2'));
   system.at(1.4e9, () => succeed(run, 'write', 'n1'));
@@ -188,7 +195,8 @@ test.each([
   [{ recoveryNs: 1e9 }, 1.2e9],
   [{}, 2e9],
 ])('a fault with %j of a node behind a proxy starts after %d ns', (more, startNs) => {
-  const fault = { ...CUT, nodes: ['db1'], after: 'write', afterOnNode: true, ...more };
+  const due: Due = { type: 'after', sequence: 1, ...more };
+  const fault = withTrigger({ ...CUT, nodes: ['db1'], due }, OWN_WRITE);
   const { run, system, untilIdle } = createFixture(0, fault);
   run.start();
   system.at(1.2e9, () => succeed(run, 'write', 'n2'));
@@ -258,14 +266,19 @@ test('a suspension heals the active fault, and the postponed ones then run one a
   ]);
 });
 
+const BUSY: Trigger = { type: 'busy', timeoutNs: 0 };
+const WHILE_LAGGING: Waits = [{ type: 'lagging' }, BUSY];
+
 function script(...faults: readonly Partial<Fault>[]): Fault[] {
-  const episode = { number: 1, action: 'catch-up' };
-  return numberFaults(faults.map((fault) => ({ ...CUT, sequence: 2, episode, ...fault })));
+  const part: Episode = { type: 'episode', number: 1, action: 'catch-up' };
+  return numberFaults(
+    faults.map((fault) => withSequence({ ...CUT, waits: [BUSY], part, ...fault }, 2)),
+  );
 }
 
 test('an enclosing fault lasts until the enclosed ones are healed, however late that is', () => {
   const faults = script(
-    { atNs: 1e9, forNs: 4e9, encloses: true },
+    { atNs: 1e9, forNs: 4e9, end: { type: 'enclosed' } },
     { atNs: 2e9, forNs: 1e9, nodes: ['n2'] },
     { atNs: 3.5e9, forNs: 1e9, nodes: ['n2'] },
     { atNs: 5.2e9, forNs: 1e9 },
@@ -286,7 +299,7 @@ test('an enclosing fault lasts until the enclosed ones are healed, however late 
 });
 
 test('an enclosed fault does not wait for the enclosing one after a suspension', () => {
-  const faults = script({ forNs: 4e9, encloses: true }, { atNs: 3e9 }, { atNs: 6e9 });
+  const faults = script({ forNs: 4e9, end: { type: 'enclosed' } }, { atNs: 3e9 }, { atNs: 6e9 });
   const { run, system, untilIdle } = createFixture(0, ...faults);
   run.start();
   run.suspend()();
@@ -296,7 +309,7 @@ test('an enclosed fault does not wait for the enclosing one after a suspension',
 });
 
 test('an enclosing fault is healed if the load ends before the enclosed ones', () => {
-  const faults = script({ forNs: 4e9, encloses: true }, { atNs: 3e9 }, { atNs: 6e9 });
+  const faults = script({ forNs: 4e9, end: { type: 'enclosed' } }, { atNs: 3e9 }, { atNs: 6e9 });
   const { run, system, events, untilIdle } = createFixture(0, ...faults);
   run.start();
   system.at(2e9, () => run.onLoadDone());
@@ -307,8 +320,8 @@ test('an enclosing fault is healed if the load ends before the enclosed ones', (
 test.each([0, 1, 2])(
   'an event is repeated while the node lags, which is %d times',
   async (lags) => {
-    const repeats = [3e9, 5e9].map((atNs) => ({ atNs, whileLagging: true as const }));
-    const later = { atNs: 7e9, episode: { number: 2, action: 'partition' } };
+    const repeats = [3e9, 5e9].map((atNs) => ({ atNs, waits: WHILE_LAGGING }));
+    const later = { atNs: 7e9, part: { type: 'episode', number: 2, action: 'partition' } } as const;
     const { run, system, untilIdle } = createFixture(0, ...script({}, ...repeats, later));
     let asked = 0;
     Object.assign(system, { awaitReady: async (nodes: string[]) => (asked++ < lags ? nodes : []) });
@@ -319,7 +332,11 @@ test.each([0, 1, 2])(
 );
 
 test('a fault that occurs only while the node lags interrupts its maintenance operation', async () => {
-  const repeat = { atNs: 3e9, whileLagging: true, maintenance: 'compact' } as const;
+  const repeat = {
+    atNs: 3e9,
+    waits: WHILE_LAGGING,
+    during: [{ type: 'maintenance', name: 'compact' }],
+  } as const;
   const { run, system, untilIdle } = createFixture(0, ...script({}, repeat));
   const calls: string[] = [];
   Object.assign(system, {
@@ -330,4 +347,25 @@ test('a fault that occurs only while the node lags interrupts its maintenance op
   while (untilIdle() === 0) await setImmediate();
   expect(calls).toEqual(['compact on n1']);
   expect(run.records[1]?.maintenance).toEqual({ name: 'compact', succeeded: 1 });
+});
+
+test('a fault passes all of its waits in their order', () => {
+  const waits: Waits = [
+    { type: 'settled', timeoutNs: 9e9, fallbackNs: 2e9 },
+    { type: 'leader', candidates: ['n1', 'n2'], timeoutNs: 9e9 },
+    { ...OWN_WRITE, timeoutNs: 9e9 },
+  ];
+  const { run, system, untilIdle } = createFixture(0, { ...CUT, waits });
+  const status = (_: string, done: (status: object) => void): void => done({ leader: 1 });
+  Object.assign(system, { status });
+  run.start();
+  // The first write precedes the settling, and the second is not on the leader.
+  for (const [ns, node] of [
+    [2e9, 'n2'],
+    [4e9, 'n1'],
+    [5e9, 'n2'],
+  ] as const)
+    system.at(ns, () => succeed(run, 'write', node));
+  untilIdle();
+  expect(run.records).toMatchObject([{ nodes: ['n2'], startNs: 5e9, startedBy: 'operation' }]);
 });

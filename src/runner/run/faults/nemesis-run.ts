@@ -14,6 +14,15 @@ import {
   findLastId,
   nameKind,
 } from '../../../nemesis/fault.ts';
+import {
+  detach,
+  findSequence,
+  findWait,
+  isCompanion,
+  isHandover,
+  isInEpisode,
+  needsLaggingNode,
+} from '../../../nemesis/timing-access.ts';
 import { REJOIN_NS } from '../../../nemesis/constraints.ts';
 import { getShapeSpec } from '../../../nemesis/kinds.ts';
 import type { HistoryEvent, NemesisEvent } from '../../../history/event.ts';
@@ -90,8 +99,10 @@ const UNDO_RETRY_NS = 500e6;
 const RETRY_DELAY_NS = 3e9;
 
 function isUnreached(entry: FaultState): boolean {
-  const { episode, deadlineNs, accompanies } = entry.fault;
-  return isUnused(entry) && episode !== undefined && deadlineNs === undefined && !accompanies;
+  const { fault } = entry;
+  return (
+    isUnused(entry) && isInEpisode(fault) && fault.deadlineNs === undefined && !isCompanion(fault)
+  );
 }
 
 export class NemesisRun {
@@ -129,7 +140,7 @@ export class NemesisRun {
     const { system, faults } = options;
     this.#options = options;
     this.#timers = new TimerSet(system);
-    this.#isAdaptive = faults.some(({ adaptive }) => adaptive);
+    this.#isAdaptive = faults.some(({ end }) => end.type === 'reaction');
     this.#retried = options.retries === false;
     this.#outlivesRun = system.infos?.[0]?.service?.existing === true;
     this.#reactions = new Reactions(system);
@@ -137,7 +148,7 @@ export class NemesisRun {
     this.#context = {
       system,
       entries: this.#table.entries,
-      awaitsCopies: faults.some(({ handover }) => handover?.awaitsCopies),
+      awaitsCopies: faults.some(({ end }) => end.type === 'takeover' && end.awaitsCopies),
       listActive: () => this.#table.listActive(),
       listCompanions: (entry) => this.#sequences.listCompanions(entry),
       raiseLoad: (entry) => {
@@ -147,7 +158,7 @@ export class NemesisRun {
       skip: (entry) => {
         if (entry.state !== 'planned' || this.#stopped) return;
         entry.state = 'off';
-        entry.waits = undefined;
+        entry.waitsFor = undefined;
         options.onSkip?.(entry.fault);
         this.#sequences.scheduleNext(entry);
         this.#checkDone();
@@ -190,8 +201,11 @@ export class NemesisRun {
   /** The faults that never started, except for the spare ones and those that depend on what another fault finds. */
   listOmitted(): readonly FaultRecord[] {
     return this.#table.entries.filter(
-      ({ fault: { deadlineNs, accompanies, whileLagging }, startNs }) =>
-        startNs === undefined && deadlineNs === undefined && !accompanies && !whileLagging,
+      ({ fault, startNs }) =>
+        startNs === undefined &&
+        fault.deadlineNs === undefined &&
+        !isCompanion(fault) &&
+        !needsLaggingNode(fault),
     );
   }
 
@@ -242,7 +256,7 @@ export class NemesisRun {
     this.coverage?.observe(event, access);
     this.#sequences.observe(event);
     for (const entry of this.#table.current)
-      if (entry.waits !== undefined) this.#startConditions.get(entry)?.observe?.(event, access);
+      if (entry.waitsFor !== undefined) this.#startConditions.get(entry)?.observe?.(event, access);
     for (const entry of this.#table.current)
       if (entry.state === 'on')
         for (const end of this.#endConditions.get(entry) ?? []) end.observe?.(event, access);
@@ -288,7 +302,7 @@ export class NemesisRun {
     const begin = (cause: StartCause): void => this.#begin(entry, cause);
     const actions = {
       heal: (cause: EndCause) => this.#end(entry, cause),
-      handOver: (cause: EndCause) => this.#handOver(this.#sequences.findHandover(entry), cause),
+      handOver: (cause: EndCause) => this.#handOver(this.#sequences.findPrincipal(entry), cause),
     };
     this.#table.add(entry);
     this.#sequences.add(entry);
@@ -300,15 +314,15 @@ export class NemesisRun {
     return entry;
   }
 
-  #wait(entry: FaultState, reason: FaultState['waits']): void {
-    entry.waits = reason;
+  #wait(entry: FaultState, reason: FaultState['waitsFor']): void {
+    entry.waitsFor = reason;
     entry.waitsSinceNs = this.#now();
     this.#table.track(entry);
   }
 
   /** Counts a handover that is about to end, and leaves out the others if it completes the coverage. */
   #cover({ fault }: FaultState): void {
-    if (fault.handover === undefined) return;
+    if (!isHandover(fault)) return;
     this.coverage?.onHandoverEnd();
     if (this.coverage?.isReached !== true && !this.#isLoadOver) return;
     this.#expire(this.#table.entries.filter((each) => each.fault.deadlineNs !== undefined));
@@ -318,18 +332,18 @@ export class NemesisRun {
   #expire(entries: readonly FaultState[]): void {
     for (const entry of entries.filter(({ state }) => state === 'planned')) {
       entry.state = 'off';
-      entry.waits = undefined;
+      entry.waitsFor = undefined;
     }
     this.#checkDone();
   }
 
   #expireEpisodes(): void {
-    const episodes = this.#table.entries.filter(({ fault }) => fault.episode !== undefined);
+    const episodes = this.#table.entries.filter(({ fault }) => isInEpisode(fault));
     if (episodes.length > 0) this.#expire(episodes);
   }
 
   #beginWaiting(): void {
-    const next = this.#table.current.find(({ waits }) => waits === 'idle');
+    const next = this.#table.current.find(({ waitsFor }) => waitsFor === 'idle');
     if (next && !this.#stopped && mayStartLate(next, this.#table.current))
       this.#begin(next, 'postponement');
   }
@@ -352,10 +366,10 @@ export class NemesisRun {
       entry.postponed = true;
       return;
     }
-    if (entry.fault.preemptsAfterNs !== undefined)
+    if (entry.fault.due.type === 'preempting')
       for (const other of this.#table.listActive())
-        if (other.fault.sequence === entry.fault.sequence) this.#end(other, 'preemption');
-    entry.waits = undefined;
+        if (findSequence(other.fault) === entry.fault.due.sequence) this.#end(other, 'preemption');
+    entry.waitsFor = undefined;
     entry.state = 'starting';
     this.#table.start(entry);
     this.coverage?.onFaultStart();
@@ -378,7 +392,7 @@ export class NemesisRun {
       this.#sequences.scheduleOverlap(entry);
     });
     for (const companion of this.#sequences.listCompanions(entry))
-      if (companion.fault.atNs === entry.fault.atNs && !companion.fault.afterWrites)
+      if (companion.fault.atNs === entry.fault.atNs && companion.fault.waits.length === 0)
         this.#begin(companion, 'companion');
   }
 
@@ -389,7 +403,7 @@ export class NemesisRun {
     entry.isHandedOver = true;
     this.#cover(entry);
     const next = this.#sequences.findNext(entry);
-    if (next?.fault.handover === undefined || next.fault.handover.settleNs !== undefined)
+    if (next === undefined || !isHandover(next.fault) || next.fault.waits.length > 0)
       return this.#end(entry, cause);
     entry.continued = true;
     this.#begin(next, 'sequence', () => this.#end(entry, cause));
@@ -408,7 +422,7 @@ export class NemesisRun {
     entry.endedBy = cause;
     if (!entry.isHandedOver) this.#cover(entry);
     for (const companion of this.#sequences.listCompanions(entry)) {
-      if (companion.fault.afterWrites !== undefined) this.#expire([companion]);
+      if (findWait(companion.fault, 'disk-writes')) this.#expire([companion]);
       this.#cutShort(companion, 'companion');
     }
     const next = this.#stopped ? undefined : this.#sequences.findNext(entry);
@@ -482,7 +496,7 @@ export class NemesisRun {
     // A fault that spans an adaptive schedule ends with the others.
     if (this.#isAdaptive && table.everyUnfinished(({ fault }) => fault.atNs === this.#fromNs))
       for (const entry of table.listActive()) this.#end(entry, 'schedule');
-    if (table.everyUnfinished(({ fault }) => fault.untilLast))
+    if (table.everyUnfinished(({ fault }) => fault.end.type === 'last'))
       for (const entry of table.entries.filter(({ state }) => state !== 'off'))
         this.#cutShort(entry, 'schedule');
     const allFinished = table.everyUnfinished(({ state }) => this.#stopped && state === 'planned');
@@ -514,10 +528,9 @@ export class NemesisRun {
     const retries = [...new Set([...ofKinds, ...failovers.map(({ fault }) => fault)])].map(
       (fault) => {
         const params = 'atOnce' in fault.params ? { ...fault.params, atOnce: 1 } : fault.params;
-        const { untilLast: _, afterWrites: __, episode: ___, encloses: ____, ...timed } = fault;
         atNs += fault.params['survivors'] ? REJOIN_NS : RETRY_DELAY_NS;
-        const retry = this.#load({ ...timed, params, id: ++id, atNs });
-        atNs += fault.failoverLimitNs ?? fault.forNs;
+        const retry = this.#load({ ...detach(fault), params, id: ++id, atNs });
+        atNs += fault.end.type === 'failover' ? fault.end.limitNs : fault.forNs;
         return retry;
       },
     );

@@ -1,6 +1,13 @@
 /** Decides when each fault becomes due: at its planned time, or relative to the previous fault in its sequence. */
 import type { HistoryEvent } from '../../../history/event.ts';
 import { HANDOVER_SEQUENCE } from '../../../nemesis/fault.ts';
+import {
+  findRecoveryNs,
+  findSequence,
+  isCompanion,
+  isHandover,
+  isInEpisode,
+} from '../../../nemesis/timing-access.ts';
 import type { ConditionContext } from './conditions/condition.ts';
 import type { FaultState } from './fault-state.ts';
 
@@ -18,7 +25,7 @@ interface Sequence {
 
 export function encloses({ fault: outer }: FaultState, { fault: inner }: FaultState): boolean {
   const isDuring = inner.atNs > outer.atNs && inner.atNs < outer.atNs + outer.forNs;
-  return outer.encloses === true && inner.sequence === outer.sequence && isDuring;
+  return outer.end.type === 'enclosed' && findSequence(inner) === findSequence(outer) && isDuring;
 }
 
 export class Sequences {
@@ -41,13 +48,15 @@ export class Sequences {
 
   /** Appends a fault to its sequence, if it has one. */
   add(entry: FaultState): void {
-    const { sequence, accompanies } = entry.fault;
+    const sequence = findSequence(entry.fault);
+    const accompanies = isCompanion(entry.fault);
     if (sequence === undefined) return;
     const { turns } = this.#sequences.getOrInsertComputed(sequence, () => ({ turns: [], next: 0 }));
     if (!accompanies) turns.push({ entry, companions: [] });
     const turn = turns.at(-1);
     if (sequence === HANDOVER_SEQUENCE) this.#beforeEpisodes.push(entry);
-    if (turn === undefined || (!turn.entry.fault.handover && !turn.entry.fault.episode)) return;
+    if (turn === undefined || (!isHandover(turn.entry.fault) && !isInEpisode(turn.entry.fault)))
+      return;
     if (accompanies) turn.companions.push(entry);
     this.#turns.set(entry, turn);
   }
@@ -56,11 +65,11 @@ export class Sequences {
   start(): void {
     const started = new Set<number>();
     for (const entry of this.#run.entries) {
-      const { atNs, sequence } = entry.fault;
+      const sequence = findSequence(entry.fault);
       if (sequence !== undefined && started.has(sequence)) continue;
       if (sequence !== undefined) started.add(sequence);
-      if (entry.fault.episode === undefined || this.#beforeEpisodes.length === 0)
-        this.#arm(entry, atNs);
+      if (!isInEpisode(entry.fault) || this.#beforeEpisodes.length === 0)
+        this.#arm(entry, entry.fault.atNs);
       else this.#firstEpisodes.push(entry);
     }
   }
@@ -70,8 +79,10 @@ export class Sequences {
     if (this.#firstEpisodes.length === 0) return;
     while (this.#beforeEpisodes.at(-1)?.state === 'off') this.#beforeEpisodes.pop();
     if (this.#beforeEpisodes.length > 0) return;
-    for (const first of this.#firstEpisodes.splice(0))
-      this.#armAfterRecovery(first, first.fault.afterHandoversNs ?? 0);
+    for (const first of this.#firstEpisodes.splice(0)) {
+      const { due } = first.fault;
+      this.#armAfterRecovery(first, (due.type === 'after' && due.afterHandoversNs) || 0);
+    }
   }
 
   observe({ type }: HistoryEvent): void {
@@ -79,7 +90,8 @@ export class Sequences {
   }
 
   findNext({ fault }: FaultState): FaultState | undefined {
-    const sequence = fault.sequence === undefined ? undefined : this.#sequences.get(fault.sequence);
+    const sequence =
+      fault.due.type === 'time' ? undefined : this.#sequences.get(fault.due.sequence);
     if (sequence === undefined) return undefined;
     const { turns } = sequence;
     while ((turns[sequence.next]?.entry.state ?? 'planned') !== 'planned') sequence.next += 1;
@@ -91,8 +103,8 @@ export class Sequences {
     return turn?.entry === entry ? turn.companions : [];
   }
 
-  /** Returns the handover that a fault accompanies, or else the fault itself. */
-  findHandover(entry: FaultState): FaultState {
+  /** Returns the fault that this one accompanies, or else the fault itself. */
+  findPrincipal(entry: FaultState): FaultState {
     return this.#turns.get(entry)?.entry ?? entry;
   }
 
@@ -107,14 +119,14 @@ export class Sequences {
     const next = this.findNext(entry);
     if (next !== undefined && encloses(entry, next))
       return this.#armAfterRecovery(next, next.fault.atNs - entry.fault.atNs);
-    if (next?.fault.preemptsAfterNs === undefined) return;
+    if (next?.fault.due.type !== 'preempting') return;
     entry.continued = true;
-    this.#arm(next, this.#run.nowNs() + next.fault.preemptsAfterNs);
+    this.#arm(next, this.#run.nowNs() + next.fault.due.afterNs);
   }
 
   /** Schedules the next fault in the sequence of one that has just been healed. */
   scheduleNext(entry: FaultState): void {
-    const isOver = entry.continued || entry.fault.accompanies;
+    const isOver = entry.continued || isCompanion(entry.fault);
     const next = isOver ? undefined : this.findNext(entry);
     if (next === undefined) return;
     const isEnclosed = this.#run.listActive().some((other) => encloses(other, entry));
@@ -125,7 +137,7 @@ export class Sequences {
   }
 
   #armAfterRecovery(next: FaultState, gapNs: number): void {
-    const { recoveryNs } = next.fault;
+    const recoveryNs = findRecoveryNs(next.fault);
     const resume = (): void => {
       if (this.#recovering.delete(resume)) this.#arm(next, this.#run.nowNs() + gapNs);
     };

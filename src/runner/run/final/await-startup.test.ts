@@ -1,12 +1,14 @@
 import { expect, test } from 'vitest';
 import type { NodeName } from '../../../base/operation.ts';
 import type { Fault } from '../../../nemesis/fault.ts';
+import { ON_SCHEDULE } from '../../../nemesis/timing.ts';
 import { MapSystem } from '../../clients/map-system.case.ts';
 import { sleep } from '../../clients/send.ts';
 import { planOf, runPlan } from '../fixtures/map-plan.case.ts';
 
 const SECOND = 1e9;
 const KILL: Fault = {
+  ...ON_SCHEDULE,
   id: 1,
   kind: 'kill',
   shape: 'one',

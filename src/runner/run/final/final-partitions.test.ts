@@ -5,6 +5,7 @@ import type { NodeName, Op, Outcome } from '../../../base/operation.ts';
 import type { Session } from '../../../cluster/system.ts';
 import { openRecorder } from '../../../history/recorder.ts';
 import type { Fault, FaultReport } from '../../../nemesis/fault.ts';
+import { ON_SCHEDULE } from '../../../nemesis/timing.ts';
 import { MapSystem } from '../../clients/map-system.case.ts';
 import type { Workload } from '../../clients/workload.ts';
 import { ELECTION_NS, listHandovers, NODES } from '../faults/handovers.case.ts';
@@ -12,8 +13,9 @@ import { planOf } from '../fixtures/map-plan.case.ts';
 import { RunClock } from '../run-clock.ts';
 import { Runner } from '../runner.ts';
 
-const TOUR = listHandovers(3).map(({ handover: _, sequence: __, ...fault }, i): Fault => ({
+const TOUR = listHandovers(3).map((fault, i): Fault => ({
   ...fault,
+  ...ON_SCHEDULE,
   id: 11 + i,
   atNs: 0,
 }));

@@ -10,6 +10,7 @@ import {
   hasHandovers,
   scheduleEndNs,
 } from '../../../nemesis/fault.ts';
+import { findEpisode, findSequence, isInEpisode } from '../../../nemesis/timing-access.ts';
 import {
   type Adapter,
   adaptCounters,
@@ -184,13 +185,13 @@ function createWriteOnceKeys(
 }
 
 function describeEpisodes(plan: Plan): NonNullable<ClientPoolOptions['episodes']> {
-  const faults = plan.faults.filter(({ episode }) => episode !== undefined);
+  const faults = plan.faults.filter(isInEpisode);
   return {
     // A rate spreads the operations by itself.
     ops: typeof plan.clients.pacing === 'object' ? 0 : countEpisodeOps(plan),
     endNs: scheduleEndNs(plan.faults),
-    sequences: new Set(faults.map(({ sequence }) => sequence)).size,
-    hasScripts: faults.some(({ episode }) => episode?.isScripted),
+    sequences: new Set(faults.map(findSequence)).size,
+    hasScripts: faults.some((fault) => findEpisode(fault)?.isScripted),
     hasDeadline: faults.some(({ deadlineNs }) => deadlineNs !== undefined),
   };
 }
@@ -198,7 +199,7 @@ function describeEpisodes(plan: Plan): NonNullable<ClientPoolOptions['episodes']
 function listBurstFaults({ faults, ops, nodes, coverage }: Plan): Plan['faults'] {
   // The planned times of the handovers say nothing about a run that ends by coverage.
   if (coverage !== undefined) return [];
-  const timed = faults.filter(({ episode }) => episode === undefined);
+  const timed = faults.filter((fault) => !isInEpisode(fault));
   return hasHandovers(faults) ? sampleFaults(timed, ops, nodes.length) : timed;
 }
 

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { EventType, HistoryEvent } from '../../../history/event.ts';
 import type { FaultKind } from '../../../nemesis/fault.ts';
+import { ON_SCHEDULE } from '../../../nemesis/timing.ts';
 import type { FaultRecord } from '../faults/fault-record.ts';
 import { measureAvailability, availabilityByKind } from './availability.ts';
 
@@ -25,6 +26,7 @@ function fault(
 ): FaultRecord {
   return {
     fault: {
+      ...ON_SCHEDULE,
       id,
       kind,
       shape: '',

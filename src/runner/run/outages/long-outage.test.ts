@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { HistoryEvent } from '../../../history/event.ts';
 import type { Fault } from '../../../nemesis/fault.ts';
+import { ON_SCHEDULE } from '../../../nemesis/timing.ts';
 import { createClassifier } from '../../clients/updates.ts';
 import { measureAvailability } from './availability.ts';
 import { findLongOutage, findOutage, findUpdateStall } from './long-outage.ts';
@@ -25,7 +26,7 @@ const ON_N2 = { node: 'n2' };
 
 /** Returns a fault that lasts from the second to the seventh second. */
 function record(kind: string, affected: string[], links: [string, string][] = []) {
-  const fault = { id: 4, kind, shape: 'one' } as Fault;
+  const fault = { ...ON_SCHEDULE, id: 4, kind, shape: 'one' } as Fault;
   return { fault, nodes: affected, links, startNs: 2e9, endNs: 7e9, stopNs: 7e9 };
 }
 

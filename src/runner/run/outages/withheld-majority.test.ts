@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import type { HistoryEvent } from '../../../history/event.ts';
 import { cut } from '../../../nemesis/draw.ts';
-import type { Fault, Handover } from '../../../nemesis/fault.ts';
+import type { Fault } from '../../../nemesis/fault.ts';
+import { ON_SCHEDULE, type Takeover } from '../../../nemesis/timing.ts';
 import { buildFault } from '../../../nemesis/fault-site.case.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { findWithheldPeriods, type TimedFault } from './withheld-majority.ts';
@@ -16,7 +17,7 @@ function record(
   [fromS, toS] = [2, 7],
   given: Partial<Fault> = {},
 ): TimedFault {
-  const fault = buildFault(1, { kind, nodes, ...given });
+  const fault = { ...ON_SCHEDULE, ...buildFault(1, { kind, nodes }), ...given };
   const stopNs = toS * 1e9;
   return { fault, nodes, links: fault.links, startNs: fromS * 1e9, endNs: stopNs, stopNs };
 }
@@ -68,7 +69,7 @@ test.each([
   [
     'a move without updates',
     THREE,
-    [isolate(['n1'], THREE, [2, 7], { handover: { updates: 0 } as Handover })],
+    [isolate(['n1'], THREE, [2, 7], { end: { type: 'takeover', updates: 0 } as Takeover })],
   ],
   ['the outage of a relay', THREE, [record('disconnect', ['db'], [2, 7], { shape: 'relay' })]],
 ])('%s is excluded, with one failover', (_, nodes, faults) => {
@@ -101,7 +102,7 @@ test('a node whose restart was not awaited is down until it serves, or for a lim
       [crash, record('pause', ['n2'], [8, 30])],
       [...THREE.map((node) => serve(node)), ...events],
     );
-  const kill = record('kill', ['n1'], [2, 7], { awaitsRestart: false });
+  const kill = record('kill', ['n1'], [2, 7], { healing: { awaitsRestart: false } });
   expect(list(kill, serve('n1', 11), serve('n1', 12))).toEqual([8, 12]);
   expect(list(kill)).toEqual([8, 18]);
   expect(list(record('power', ['n1']))).toEqual([8, 18]);

@@ -11,6 +11,7 @@ import { isResponse } from '../../../base/outcomes.ts';
 import type { HistoryEvent } from '../../../history/event.ts';
 import { isRolling, killsNodes } from '../../../nemesis/constraints.ts';
 import { type Fault, isRelayOutage } from '../../../nemesis/fault.ts';
+import { findWait } from '../../../nemesis/timing-access.ts';
 import { listDataNodes } from '../../../nemesis/groups.ts';
 import { getShapeSpec, KINDS } from '../../../nemesis/kinds.ts';
 import type { Plan } from '../../plan/plan.ts';
@@ -108,7 +109,13 @@ function findMajority(
   clientNodes: readonly NodeName[],
 ): readonly NodeName[] {
   // A new leader may be unable to serve reads until it gets an update, and a dependency behind the relay has no node.
-  if (active.some(({ fault }) => fault.handover?.updates === 0 || isRelayOutage(fault))) return [];
+  if (
+    active.some(
+      ({ fault }) =>
+        (fault.end.type === 'takeover' && fault.end.updates === 0) || isRelayOutage(fault),
+    )
+  )
+    return [];
   // A rolling kill may proceed as soon as a node accepts clients, which can be long before the election that it needs.
   if (active.some(({ fault }) => isRolling(fault))) return [];
   const members = [...new Set(quorums.flatMap(({ nodes }) => nodes))];
@@ -164,9 +171,10 @@ function addRestarts(faults: readonly TimedFault[], events: readonly HistoryEven
 
 /** Healing waits for a restart, except in a chain of crashes and after a fault of the disk. */
 function mayBeRestarting(fault: Fault): boolean {
-  const { kind, awaitsRestart, atStep } = fault;
-  const affectsDisk = atStep !== undefined || KINDS[kind].diskAccess !== undefined;
-  return killsNodes(fault) && (awaitsRestart === false || affectsDisk);
+  const { kind, healing } = fault;
+  const affectsDisk =
+    findWait(fault, 'disk-operation') !== undefined || KINDS[kind].diskAccess !== undefined;
+  return killsNodes(fault) && (healing?.awaitsRestart === false || affectsDisk);
 }
 
 /** Returns the time of the first event at or after `fromNs`, or infinity. */

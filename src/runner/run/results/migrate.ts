@@ -1,11 +1,12 @@
 /**
- * Converts the plans and results that any release has stored to today's types. It is the only code that knows their
+ * Converts the plans and results that any release has stored to today's types. With `migrate-fault.ts`, it is the only code that knows their
  * earlier forms, and every reader of a stored run, recipe or shard calls it. The files themselves are never rewritten.
  *
  * A damaged document may lack any field, and its readers report that, so nothing here requires one.
  */
 import type { NodeName } from '../../../base/operation.ts';
 import { nameKind } from '../../../nemesis/fault.ts';
+import { migrateFault, type StoredFault } from './migrate-fault.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { SimConditions } from '../../plan/sim-conditions.ts';
 import type { FaultResult, Results } from './results.ts';
@@ -17,7 +18,12 @@ interface StoredServices extends Optional<Omit<Services, 'kubernetes'>, 'images'
   readonly kubernetes?: Optional<NonNullable<Services['kubernetes']>, 'withoutVolume'>;
 }
 
-export interface StoredPlan extends Optional<Omit<Plan, 'sim' | 'services'>, 'revision'> {
+export interface StoredPlan extends Optional<
+  Omit<Plan, 'sim' | 'services' | 'faults' | 'final'>,
+  'revision'
+> {
+  readonly faults: readonly StoredFault[];
+  readonly final: Omit<Plan['final'], 'tour'> & { readonly tour?: readonly StoredFault[] };
   readonly sim?: Optional<SimConditions, 'bootUs'>;
   readonly services?: StoredServices;
 }
@@ -36,8 +42,11 @@ export interface StoredResults extends Optional<
 }
 
 export function migratePlan({ sim, services, ...plan }: StoredPlan): Plan {
+  const { faults, final } = plan;
   return {
-    ...plan,
+    ...(plan as Plan),
+    ...(faults && { faults: faults.map(migrateFault) }),
+    ...(final?.tour && { final: { ...final, tour: final.tour.map(migrateFault) } }),
     revision: plan.revision ?? 0,
     ...(sim && { sim: { bootUs: [], ...sim } }),
     ...(services && { services: migrateServices(services) }),

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Verdict } from '../../../checkers/verdict.ts';
 import type { Fault } from '../../../nemesis/fault.ts';
+import { ON_SCHEDULE } from '../../../nemesis/timing.ts';
 import type { HistoryEvent } from '../../../history/event.ts';
 import type { RunDirectory } from '../../../history/store.ts';
 import type { FaultRecord } from '../faults/fault-record.ts';
@@ -37,6 +38,7 @@ const EVENTS: HistoryEvent[] = [
 ];
 
 const FAULT = {
+  ...ON_SCHEDULE,
   id: 1,
   kind: 'partition',
   shape: 'one',

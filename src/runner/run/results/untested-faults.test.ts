@@ -5,6 +5,8 @@ import type { Plan } from '../../plan/plan.ts';
 import type { FaultRecord } from '../faults/fault-record.ts';
 import { listHandovers, planWithHandovers } from '../faults/handovers.case.ts';
 import { listUntestedFaults } from './untested-faults.ts';
+import { ON_SCHEDULE } from '../../../nemesis/timing.ts';
+import { withTrigger } from '../../../nemesis/timing-access.ts';
 
 const OWN = { target: { path: 'mine.ts', sha256: '' } };
 const DELAYED = ['partition:majority', 'link:delay'];
@@ -19,7 +21,13 @@ function list(
 ) {
   const faults = shapes.map((text) => {
     const [kind, shape] = text.split(':');
-    return { fault: { kind, shape }, nodes: [], counters: {}, bitten: true, ...record };
+    return {
+      fault: { ...ON_SCHEDULE, kind, shape },
+      nodes: [],
+      counters: {},
+      bitten: true,
+      ...record,
+    };
   });
   const context = {
     runtime,
@@ -54,7 +62,9 @@ test('a sequence of moves that was not tried is listed with its reason', () => {
 });
 
 test('a crash that no write has triggered is listed', () => {
-  const faults = listHandovers(2).map((fault) => ({ ...fault, afterWrites: { count: 1 } }));
+  const faults = listHandovers(2).map((fault) =>
+    withTrigger(fault, { type: 'disk-writes', count: 1 }),
+  );
   expect(list(DELAYED, { faults })).toEqual([
     expect.stringContaining('a crash after a disk write'),
   ]);

@@ -1,6 +1,7 @@
 /** Lists the faults that a run left out, so that a pass does not suggest more than it tested. */
 import { joinList } from '../../../base/format.ts';
 import { hasHandovers } from '../../../nemesis/fault.ts';
+import { findWait } from '../../../nemesis/timing-access.ts';
 import { FAULT_KINDS, type FaultKind, KINDS, listKindsNeeding } from '../../../nemesis/kinds.ts';
 import { EXCLUDED } from '../../../nemesis/support.ts';
 import type { PlanContext } from '../../plan/plan-context.ts';
@@ -65,8 +66,8 @@ function listUntestedMoves(
   const groups = Map.groupBy(untried, ({ obstacle }) => obstacle ?? 'the run was too short');
   const lacksCrash =
     !untried.some(({ obstacle }) => obstacle === undefined) &&
-    planned.some(({ afterWrites }) => afterWrites) &&
-    !faults.some(({ fault, bitten }) => fault.afterWrites && bitten);
+    planned.some((fault) => findWait(fault, 'disk-writes')) &&
+    !faults.some(({ fault, bitten }) => findWait(fault, 'disk-writes') && bitten);
   return [
     ...Array.from(groups, ([reason, group]) => {
       const names = joinList(group.map(({ name }) => `"${name}"`));

@@ -3,13 +3,19 @@ import type { Anomaly, Invalid, Unknown } from '../../../checkers/verdict.ts';
 import type { HistoryEvent } from '../../../history/event.ts';
 import { nameDiskSteps } from './name-disk-steps.ts';
 import type { RunRecord } from '../run-record.ts';
+import { ON_SCHEDULE } from '../../../nemesis/timing.ts';
 
 const run = {
   faults: [
-    { fault: { kind: 'kill' }, nodes: ['n1'], startNs: 1e9, step: 'sync of log' },
-    { fault: { kind: 'power' }, nodes: ['n2'], startNs: 2e9, step: 'write to log' },
-    { fault: { kind: 'kill' }, nodes: ['n1'], startNs: 3e9 },
-    { fault: { kind: 'kill' }, nodes: ['n1'], startNs: 9e9, step: 'removal of log' },
+    { fault: { ...ON_SCHEDULE, kind: 'kill' }, nodes: ['n1'], startNs: 1e9, step: 'sync of log' },
+    { fault: { ...ON_SCHEDULE, kind: 'power' }, nodes: ['n2'], startNs: 2e9, step: 'write to log' },
+    { fault: { ...ON_SCHEDULE, kind: 'kill' }, nodes: ['n1'], startNs: 3e9 },
+    {
+      fault: { ...ON_SCHEDULE, kind: 'kill' },
+      nodes: ['n1'],
+      startNs: 9e9,
+      step: 'removal of log',
+    },
   ],
   crashes: [{ node: 'n1', timeNs: 4e9 }],
 } as unknown as RunRecord;

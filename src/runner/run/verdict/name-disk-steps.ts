@@ -3,7 +3,7 @@ import { formatSeconds } from '../../../base/format.ts';
 import type { Anomaly, Verdict } from '../../../checkers/verdict.ts';
 import type { History } from '../../../history/event.ts';
 import { formatMoment } from '../../../nemesis/fault-text.ts';
-import { describeMoment, type FaultRecord } from '../faults/fault-record.ts';
+import { summarizeRecord, type FaultRecord } from '../faults/fault-record.ts';
 import type { RunRecord } from '../run-record.ts';
 
 /** The last crash often only reveals what an earlier one of its chain has left behind. */
@@ -71,5 +71,5 @@ function appendSteps(
 function describeCrash(record: FaultRecord): string {
   const { fault, nodes, startNs = 0 } = record;
   const kind = fault.kind === 'power' ? 'a power loss' : 'a kill';
-  return `${kind} of ${nodes[0]} at ${formatSeconds(startNs, 1)} ${formatMoment(describeMoment(record))}`;
+  return `${kind} of ${nodes[0]} at ${formatSeconds(startNs, 1)} ${formatMoment(summarizeRecord(record))}`;
 }

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Valid } from '../../../checkers/verdict.ts';
 import type { Fault } from '../../../nemesis/fault.ts';
+import { ON_SCHEDULE } from '../../../nemesis/timing.ts';
 import type { FaultRecord } from '../faults/fault-record.ts';
 import { decideRunVerdict } from './run-verdict.ts';
 
@@ -22,7 +23,7 @@ function qualifyPass(
 
 function fault(kind: Fault['kind'], ms: number, nodes: Fault['nodes'] = ['n1']): FaultRecord {
   return {
-    fault: { kind, nodes, params: {} },
+    fault: { ...ON_SCHEDULE, kind, nodes, params: {} },
     bitten: true,
     counters: {},
     startNs: 0,

@@ -1,7 +1,8 @@
 /** Lists what a run failed to show: that its faults took effect, that it had a chance to fail, and what its extensions owe. */
 import { count, duration, joinList, plural } from '../../../base/format.ts';
 import type { MissingNode } from '../../../cluster/system.ts';
-import { isStepSchedule } from '../../../nemesis/fault.ts';
+import { isDiskSchedule } from '../../../nemesis/fault.ts';
+import { findHandover, isHandover } from '../../../nemesis/timing-access.ts';
 import { checkDataFaulted, checkDiskSteps } from '../../requirements/fault-targets.ts';
 import { KINDS } from '../../../nemesis/kinds.ts';
 import { findUnmet, type Obligation } from '../../requirements/requirement.ts';
@@ -53,7 +54,7 @@ export function listUnmet(run: RunEvents, requirements: Requirements): Obligatio
   const planned = run.faults.map(({ fault }) => fault);
   const owedFaults = addStartedKinds(requirements.owedFaults, run.faults) ?? oweKinds(planned);
   const faults = [
-    isStepSchedule(planned) ? checkDiskSteps(run.faults) : undefined,
+    isDiskSchedule(planned) ? checkDiskSteps(run.faults) : undefined,
     ...findMissingFaults(owedFaults, listEffects(run.faults)),
     checkDataFaulted(run.faults, requirements.services, run.interrupted),
   ];
@@ -228,8 +229,8 @@ function checkHandovers(
 function checkCoverage(run: RunEvents, requirements: Requirements): Obligation | undefined {
   const { coverage, faults = [] } = requirements.schedule ?? {};
   if (coverage === undefined || run.interrupted) return undefined;
-  const required = faults.filter(({ handover }) => handover).slice(0, coverage.handovers);
-  const names = required.flatMap(({ handover }) => handover?.completes ?? []);
+  const required = faults.filter(isHandover).slice(0, coverage.handovers);
+  const names = required.flatMap((fault) => findHandover(fault)?.completes ?? []);
   const untried = listUntried(names, run.faults).map((name) => `"${name}"`);
   if (untried.length === 0) return undefined;
   const moves = `the partition sequences ${joinList(untried)}`;

@@ -2,6 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { getSignature, matchesSignature } from '../../../checkers/signature.ts';
 import type { Verdict } from '../../../checkers/verdict.ts';
 import type { Fault, FaultKind } from '../../../nemesis/fault.ts';
+import { ON_SCHEDULE } from '../../../nemesis/timing.ts';
+import { withSequence } from '../../../nemesis/timing-access.ts';
 import type { TimedExit, OnlineViolation } from '../run-record.ts';
 import { decideRunVerdict } from './run-verdict.ts';
 import type { FaultRecord } from '../faults/fault-record.ts';
@@ -39,7 +41,15 @@ const quiet = { crashes: [], notRecovered: [], notServed: [], faults: [], interr
 const strict = { allowMissingFaults: false };
 
 function record(kind: FaultKind, tookEffect: boolean, begun = true): FaultRecord {
-  const fault = { params: {}, id: 1, kind, shape: 'one', atNs: 0, forNs: 1 } as Fault;
+  const fault = {
+    ...ON_SCHEDULE,
+    params: {},
+    id: 1,
+    kind,
+    shape: 'one',
+    atNs: 0,
+    forNs: 1,
+  } as Fault;
   return {
     fault,
     nodes: [],
@@ -179,7 +189,7 @@ describe('the verdict of a run', () => {
     'owes the faults that it did not reach (interrupted: %s)',
     (interrupted) => {
       const late = record('kill', false, false);
-      const faults = [record('pause', true), { ...late, fault: { ...late.fault, sequence: 0 } }];
+      const faults = [record('pause', true), { ...late, fault: withSequence(late.fault, 0) }];
       const decide = (origin: 'named' | 'default') =>
         decideRunVerdict(
           VALID,
@@ -315,7 +325,7 @@ test.each([
   ['the crash of a program whose timers are not distorted', VALID, CRASH.node, false, false],
 ])('the verdict on %s', (_, checked, node, distortsWaits, valid) => {
   const faults = [
-    { fault: { kind: 'clock' }, nodes: [node], startNs: 1, counters: {} },
+    { fault: { ...ON_SCHEDULE, kind: 'clock' }, nodes: [node], startNs: 1, counters: {} },
   ] as unknown as FaultRecord[];
   const run = { ...quiet, crashes: [CRASH], faults };
   expect(decideRunVerdict(checked, run, { allowMissingFaults: true, distortsWaits })).toMatchObject(

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import type { Op, Outcome } from '../../../base/operation.ts';
 import type { Session } from '../../../cluster/system.ts';
 import type { Fault } from '../../../nemesis/fault.ts';
+import { ON_SCHEDULE } from '../../../nemesis/timing.ts';
 import { MapSystem } from '../../clients/map-system.case.ts';
 import { FIRST_FRESH_KEY } from '../../clients/send.ts';
 import { createClassifier } from '../../clients/updates.ts';
@@ -14,6 +15,7 @@ import { listUnmet } from './run-requirements.ts';
 
 const OUTAGE_NS = 3e9;
 const KILL: Fault = {
+  ...ON_SCHEDULE,
   id: 1,
   kind: 'kill',
   shape: 'all',

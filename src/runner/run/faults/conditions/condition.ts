@@ -12,12 +12,14 @@ import type { FaultState } from '../fault-state.ts';
 export interface Condition {
   /** Starts waiting. A start condition gets the time at which its fault is due, and an end condition that of its start. */
   arm?(fromNs: number): void;
-  /** A start condition receives events while its fault's `waits` is set, and an end condition while the fault is on. */
+  /** A start condition receives events while its fault's `waitsFor` is set, and an end condition while the fault is on. */
   observe?(event: HistoryEvent, access: Access): void;
 }
 
 export type Begin = (cause: StartCause) => void;
-export type End = (cause: EndCause) => void;
+/** Ends a wait. The cause of a fault's start is that of its last wait. */
+export type Proceed = (cause?: StartCause) => void;
+export type Heal = (cause: EndCause) => void;
 
 /** The run as a condition sees it. Times are relative to the start of the run. */
 export interface ConditionContext {
@@ -48,11 +50,31 @@ export interface ConditionContext {
   /** Leaves out this fault and the rest of the episodes. */
   dropEpisodes(entry: FaultState, reason: string): void;
   /** Marks a fault that is due as waiting, so that its start condition receives the clients' events. */
-  wait(entry: FaultState, reason: FaultState['waits']): void;
+  wait(entry: FaultState, reason: FaultState['waitsFor']): void;
   nowNs(): number;
   /** Sets a timer, which is cancelled when the faults stop. */
   at(ns: number, fn: () => void): void;
   isStopped(): boolean;
   /** Returns whether the executor would postpone a fault that started now. */
   mustPostpone(entry: FaultState): boolean;
+}
+
+const POLL_NS = 10e6;
+
+/** Returns whether a fault no longer waits to start. */
+export function isOver(entry: FaultState, run: ConditionContext): boolean {
+  return run.isStopped() || entry.state !== 'planned';
+}
+
+/** Calls `done` once `isMet` holds or the time is `limitNs`, unless the fault no longer waits by then. */
+export function pollUntil(
+  isMet: () => boolean,
+  limitNs: number,
+  entry: FaultState,
+  run: ConditionContext,
+  done: (isMet: boolean) => void,
+): void {
+  if (isOver(entry, run)) return;
+  if (isMet() || run.nowNs() >= limitNs) done(isMet());
+  else run.at(run.nowNs() + POLL_NS, () => pollUntil(isMet, limitNs, entry, run, done));
 }

@@ -2,7 +2,8 @@
 import { expect, test } from 'vitest';
 import type { NodeName } from '../../../../base/operation.ts';
 import type { Fault, FaultReport } from '../../../../nemesis/fault.ts';
-import { ElectingMap, listHandovers, planWithHandovers } from '../handovers.case.ts';
+import type { Waits } from '../../../../nemesis/timing.ts';
+import { toCompanion, ElectingMap, listHandovers, planWithHandovers } from '../handovers.case.ts';
 import { runPlan } from '../../fixtures/map-plan.case.ts';
 
 const WRITE_NS = 100e6;
@@ -40,9 +41,15 @@ class WritingMap extends ElectingMap {
 const HANDOVERS = listHandovers(3, { maxNs: 1e9 }).map((fault) => ({ ...fault, forNs: 10e9 }));
 const [FIRST, SECOND, THIRD] = HANDOVERS as [Fault, Fault, Fault];
 
-function crash({ handover: _, ...fault }: Fault, count: number): Fault {
-  const afterWrites = { count, delayNs: 8e6 };
-  return { ...fault, kind: 'kill', shape: 'one', nodes: ['n3'], accompanies: true, afterWrites };
+function crash(handover: Fault, count: number): Fault {
+  const waits: Waits = [{ type: 'disk-writes', count, delayNs: 8e6 }];
+  return toCompanion(handover, {
+    kind: 'kill',
+    shape: 'one',
+    nodes: ['n3'],
+    waits,
+    end: { type: 'crash' },
+  });
 }
 
 async function run(faults: readonly Fault[], system: WritingMap) {

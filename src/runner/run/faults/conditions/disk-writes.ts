@@ -6,7 +6,7 @@ import type { NodeName } from '../../../../base/operation.ts';
 import { sleep } from '../../../../base/timers.ts';
 import type { SystemDisks } from '../../../../cluster/system.ts';
 import { ANY_SYNC, SAME_WRITE_MS } from '../../../../nemesis/disk-steps.ts';
-import type { WriteTrigger } from '../../../../nemesis/fault.ts';
+import type { DiskWritesWait } from '../../../../nemesis/timing.ts';
 import { type FaultState, isCrashed } from '../fault-state.ts';
 import { awaitRestart } from './await-restart.ts';
 import type { Condition, ConditionContext } from './condition.ts';
@@ -16,11 +16,11 @@ const POLL_NS = 10e6;
 const TRAP_TIMEOUT_MS = 500;
 
 export function whenWritten(
+  trigger: DiskWritesWait,
   entry: FaultState,
   run: ConditionContext,
   begin: () => void,
 ): Condition {
-  const trigger = entry.fault.afterWrites as WriteTrigger;
   const node = entry.nodes[0] as NodeName;
   const isOver = (): boolean => run.isStopped() || entry.state !== 'planned';
   const { disks } = run.system;
@@ -44,7 +44,7 @@ export function whenWritten(
 function watchWrites(
   run: ConditionContext,
   node: NodeName,
-  { count, delayNs = 0 }: WriteTrigger,
+  { count, delayNs = 0 }: DiskWritesWait,
   isOver: () => boolean,
   begin: () => void,
 ): void {
@@ -60,7 +60,7 @@ function watchWrites(
 async function trapWrites(
   disks: SystemDisks,
   node: NodeName,
-  { count, stallMs = 0 }: WriteTrigger,
+  { count, stallMs = 0 }: DiskWritesWait,
   isOver: () => boolean,
   begin: () => void,
 ): Promise<void> {

@@ -1,8 +1,10 @@
 /** The conditions that decide when a fault is healed. The first one that is met applies. */
-import { isLongOutage } from '../../../../nemesis/fault.ts';
+import type { Takeover } from '../../../../nemesis/timing.ts';
+import { findSequence, findWait } from '../../../../nemesis/timing-access.ts';
+import type { EndCause } from '../fault-record.ts';
 import { type FaultState, isCrashed } from '../fault-state.ts';
 import { awaitRestart, type RestartWait } from './await-restart.ts';
-import type { Condition, ConditionContext, End } from './condition.ts';
+import type { Condition, ConditionContext, Heal } from './condition.ts';
 import type { Reactions } from './reactions.ts';
 import { whenFailedOver, whenTakenOver } from './takeover.ts';
 
@@ -15,41 +17,53 @@ export function createEndConditions(
   entry: FaultState,
   run: ConditionContext,
   reactions: Reactions,
-  { heal, handOver }: Record<'heal' | 'handOver', End>,
+  { heal, handOver }: Record<'heal' | 'handOver', Heal>,
 ): Condition[] {
-  const { adaptive, handover, afterWrites } = entry.fault;
-  if (entry.fault.failoverLimitNs !== undefined) return [whenFailedOver(entry, run, heal)];
-  const conditions = [whenElapsed(entry, run, heal)];
-  if (afterWrites !== undefined) conditions.push(whenCrashed(entry, run, () => handOver('crash')));
-  if (handover?.maxNs !== undefined)
-    conditions.push(whenBriefElapsed(entry, run, () => handOver('limit')));
-  if (adaptive !== undefined)
-    conditions.push(whenReacted(entry, reactions, () => heal('reaction')));
-  if (handover !== undefined)
-    conditions.push(whenTakenOver(entry, run, () => handOver('takeover')));
-  return conditions;
+  const { end, forNs } = entry.fault;
+  const elapse = (): void => heal('duration');
+  const unlessCutShort = (arm: (startNs: number) => void): Condition => ({
+    arm: (startNs) => (entry.cutShort ? heal(entry.cutShort) : arm(startNs)),
+  });
+  const whenElapsed = (cause: EndCause): Condition =>
+    unlessCutShort((startNs) => run.at(findEndNs(entry, startNs), () => heal(cause)));
+  switch (end.type) {
+    case 'duration':
+      return [whenElapsed('duration')];
+    case 'outage':
+      // The wait for an idle application and a slow shutdown must not shorten an outage.
+      return [unlessCutShort(() => run.at(run.nowNs() + forNs, elapse))];
+    case 'enclosed':
+      return [unlessCutShort(() => awaitEnclosed(entry, run, elapse))];
+    case 'last':
+      // The executor cuts the fault short when the others have ended.
+      return [unlessCutShort(() => {})];
+    case 'crash':
+      return [whenElapsed('duration'), whenCrashed(entry, run, () => handOver('crash'))];
+    case 'failover':
+      return [whenFailedOver(end.limitNs, entry, run, heal)];
+    case 'reaction':
+      return [whenElapsed('limit'), whenReacted(entry, reactions, () => heal('reaction'))];
+    case 'takeover':
+      return [
+        whenElapsed('limit'),
+        whenBriefElapsed(end, entry, run, () => handOver('limit')),
+        whenTakenOver(end, entry, run, () => handOver('takeover')),
+      ];
+  }
 }
 
 /** A fault that starts on schedule also ends on schedule, and any other one keeps its length. */
-function whenElapsed(entry: FaultState, run: ConditionContext, heal: End): Condition {
-  const arm = (startNs: number): void => {
-    const { after, sequence, atNs, forNs, untilLast, handover, adaptive } = entry.fault;
-    const isOnSchedule = after === undefined && sequence === undefined && !entry.postponed;
-    const cause = handover === undefined && adaptive === undefined ? 'duration' : 'limit';
-    if (entry.cutShort) heal(entry.cutShort);
-    // The wait for an idle application and a slow shutdown must not shorten an outage.
-    else if (isLongOutage(entry.fault)) run.at(run.nowNs() + forNs, () => heal(cause));
-    else if (entry.fault.encloses) awaitEnclosed(entry, run, () => heal(cause));
-    else if (!untilLast) run.at((isOnSchedule ? atNs : startNs) + forNs, () => heal(cause));
-  };
-  return { arm };
+function findEndNs({ fault, postponed }: FaultState, startNs: number): number {
+  const isOnSchedule = fault.due.type === 'time' && !findWait(fault, 'operation') && !postponed;
+  return (isOnSchedule ? fault.atNs : startNs) + fault.forNs;
 }
 
 /** The enclosed faults wait for the system, so the planned end of the last one says nothing about its real end. */
 function awaitEnclosed(entry: FaultState, run: ConditionContext, heal: () => void): void {
-  const { atNs, forNs, sequence } = entry.fault;
+  const { atNs, forNs } = entry.fault;
+  const sequence = findSequence(entry.fault);
   const last = run.entries.findLast(
-    ({ fault }) => fault.sequence === sequence && fault.atNs < atNs + forNs,
+    ({ fault }) => findSequence(fault) === sequence && fault.atNs < atNs + forNs,
   );
   const { fault = entry.fault } = last ?? {};
   const tailNs = last === entry ? forNs : atNs + forNs - fault.atNs - fault.forNs;
@@ -61,7 +75,13 @@ function awaitEnclosed(entry: FaultState, run: ConditionContext, heal: () => voi
 }
 
 /** A node that is still restarting may be needed for the election, so the time counts from when it is back. */
-function whenBriefElapsed(entry: FaultState, run: ConditionContext, end: () => void): Condition {
+function whenBriefElapsed(
+  { maxNs }: Takeover,
+  entry: FaultState,
+  run: ConditionContext,
+  end: () => void,
+): Condition {
+  if (maxNs === undefined) return {};
   const wait: RestartWait = {
     isDown: (active) => active.state === 'stopping' && isCrashed(active),
     isOver: () => entry.state !== 'on',
@@ -69,7 +89,7 @@ function whenBriefElapsed(entry: FaultState, run: ConditionContext, end: () => v
   };
   const arm = (startNs: number): void =>
     awaitRestart(run, wait, (hasWaited) => {
-      run.at((hasWaited ? run.nowNs() : startNs) + (entry.fault.handover?.maxNs as number), end);
+      run.at((hasWaited ? run.nowNs() : startNs) + maxNs, end);
     });
   return { arm };
 }

@@ -21,8 +21,8 @@ async function measure(
   more: Partial<Fault> = {},
   onHeal: (reactionNs?: number) => void = () => {},
 ) {
-  const adaptive = { unnoticedNs: 2e9, offsetNs: 1e8 };
-  const fault = { kind: 'pause', shape: 'one', links: [], forNs: 10e9, adaptive, ...more } as Fault;
+  const end = { type: 'reaction', unnoticedNs: 2e9, offsetNs: 1e8 };
+  const fault = { kind: 'pause', shape: 'one', links: [], forNs: 10e9, end, ...more } as Fault;
   const startMs = Date.now();
   let seconds: number | undefined;
   reactions.watch(fault, ['n1'], (reactionNs) => {
@@ -73,7 +73,7 @@ test('a fault of a leader that keeps serving lasts until it is replaced', async 
 
 test('a negative offset ends a fault before the reaction, once its time is known', async () => {
   const reactions = create();
-  const adaptive = { unnoticedNs: 2e9, offsetNs: -1e8 };
-  expect(await measure(reactions, 5, { adaptive })).toBe(5);
-  expect(await measure(reactions, 5, { adaptive })).toBe(4);
+  const end = { type: 'reaction', unnoticedNs: 2e9, offsetNs: -1e8 } as const;
+  expect(await measure(reactions, 5, { end })).toBe(5);
+  expect(await measure(reactions, 5, { end })).toBe(4);
 });

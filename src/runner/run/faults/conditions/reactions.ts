@@ -55,9 +55,9 @@ export class Reactions {
    * an outage has ended during the fault, the argument is the time that this took.
    */
   watch(fault: Fault, nodes: readonly NodeName[], heal: (reactionNs?: number) => void): void {
-    const { adaptive, kind, shape, links, forNs } = fault;
-    if (adaptive === undefined) return;
-    const { unnoticedNs, offsetNs } = adaptive;
+    const { end, kind, shape, links, forNs } = fault;
+    if (end.type !== 'reaction') return;
+    const { unnoticedNs, offsetNs } = end;
     const system = this.#system;
     const startNs = system.nowNs();
     const after = (ns: number, fn: () => void): void => void system.at(system.nowNs() + ns, fn);

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { HistoryEvent } from '../../../../history/event.ts';
-import type { Fault, Handover } from '../../../../nemesis/fault.ts';
+import type { Fault } from '../../../../nemesis/fault.ts';
+import type { Takeover } from '../../../../nemesis/timing.ts';
 import { createClassifier } from '../../../clients/updates.ts';
 import { initialState } from '../fault-state.ts';
 import type { ConditionContext } from './condition.ts';
@@ -9,14 +10,21 @@ import { countHandovers, whenTakenOver } from './takeover.ts';
 const NODES = ['n1', 'n2', 'n3'];
 
 /** Watches a handover that cut off n1 at time 0. `observe` and `serve` return how often the condition has called back. */
-function start(more: Partial<Handover> = {}, nodes = NODES) {
-  const handover: Handover = { updates: 1, awaitsRead: true, minNs: 2e6, holdNs: 9e6, ...more };
-  const fault = { nodes: ['n1'], handover } as Partial<Fault> as Fault;
+function start(more: Partial<Takeover> = {}, nodes = NODES) {
+  const end: Takeover = {
+    type: 'takeover',
+    updates: 1,
+    awaitsRead: true,
+    minNs: 2e6,
+    holdNs: 9e6,
+    ...more,
+  };
+  const fault = { nodes: ['n1'], end } as Partial<Fault> as Fault;
   const entry = { ...initialState(fault), startNs: 0 };
   const clock = { ns: 2e6 };
   const run = { system: { nodes }, nowNs: () => clock.ns, at: (_: number, fn: () => void) => fn() };
   let calls = 0;
-  const takeover = whenTakenOver(entry, run as unknown as ConditionContext, () => calls++);
+  const takeover = whenTakenOver(end, entry, run as unknown as ConditionContext, () => calls++);
   const observe = (type: string, f: string, node: string) => {
     const event = { process: 0, type, f, node, key: 1, value: 1 } as HistoryEvent;
     takeover.observe?.(event, createClassifier({})(event));

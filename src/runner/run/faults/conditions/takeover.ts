@@ -1,8 +1,9 @@
 /** The conditions that are met when the nodes that a fault has spared have taken over. */
 import type { HistoryEvent } from '../../../../history/event.ts';
-import type { FaultReport, Handover } from '../../../../nemesis/fault.ts';
+import type { FaultReport } from '../../../../nemesis/fault.ts';
+import type { Takeover } from '../../../../nemesis/timing.ts';
 import type { FaultState } from '../fault-state.ts';
-import type { Begin, Condition, ConditionContext, End } from './condition.ts';
+import type { Begin, Condition, ConditionContext, Heal } from './condition.ts';
 
 /** A handover continues for this long after its last update, so that reads of it reach the nodes that are cut off. */
 const LAST_READS_NS = 3e6;
@@ -10,20 +11,20 @@ const POLL_NS = 10e6;
 
 /** Returns the end condition of a handover. */
 export function whenTakenOver(
+  takeover: Takeover,
   entry: FaultState,
   run: ConditionContext,
   end: () => void,
 ): Condition {
-  const handover = entry.fault.handover as Handover;
   // A handover always lists its nodes, instead of asking for the leader.
   const cutOff = entry.nodes;
   const connected = run.system.nodes.filter((node) => !cutOff.includes(node));
   /** The connected nodes that must still serve an operation. */
-  const silent = new Set(handover.awaitsCopies ? connected : []);
+  const silent = new Set(takeover.awaitsCopies ? connected : []);
   /** The processes whose current operation was invoked after the injection. */
   const invoked = new Set<HistoryEvent['process']>();
   let updates = 0;
-  let hasRead = handover.awaitsRead !== true;
+  let hasRead = takeover.awaitsRead !== true;
   // Behind a proxy, a response does not show which side has served it.
   let servesCutOff = connected.length === run.system.nodes.length;
   let takeoverNs = Infinity;
@@ -33,10 +34,10 @@ export function whenTakenOver(
       takeoverNs = elapsedNs;
       entry.counters = { takeoverMs: Math.round(elapsedNs / 1e6), ...entry.counters };
     }
-    const isLate = elapsedNs - takeoverNs >= (handover.updatesNs ?? Infinity);
-    const hasUpdates = updates >= handover.updates || isLate;
+    const isLate = elapsedNs - takeoverNs >= (takeover.updatesNs ?? Infinity);
+    const hasUpdates = updates >= takeover.updates || isLate;
     // If the old leader may have acknowledged every update, the other nodes get the time to replace it.
-    const minNs = Math.max(handover.minNs, servesCutOff ? handover.holdNs : 0);
+    const minNs = Math.max(takeover.minNs, servesCutOff ? takeover.holdNs : 0);
     isMet = hasRead && hasUpdates && silent.size === 0 && elapsedNs >= minNs;
     if (isMet) run.at(run.nowNs() + LAST_READS_NS, end);
   };
@@ -56,13 +57,18 @@ export function whenTakenOver(
 }
 
 /** Returns the end condition of a fault that tests the failover. Reads do not count, because leases may outlast a leader. */
-export function whenFailedOver(entry: FaultState, run: ConditionContext, heal: End): Condition {
+export function whenFailedOver(
+  limitNs: number,
+  entry: FaultState,
+  run: ConditionContext,
+  heal: Heal,
+): Condition {
   const invoked = new Set<HistoryEvent['process']>();
   return {
     arm() {
-      const { cutShort, error, fault } = entry;
+      const { cutShort, error } = entry;
       if (cutShort !== undefined || error !== undefined) heal(cutShort ?? 'stop');
-      else run.at(run.nowNs() + (fault.failoverLimitNs as number), () => heal('limit'));
+      else run.at(run.nowNs() + limitNs, () => heal('limit'));
     },
     observe({ type, process, node = '' }, access) {
       if (entry.nodes.includes(node)) return;
@@ -80,13 +86,13 @@ export function whenFailedOver(entry: FaultState, run: ConditionContext, heal: E
 /** Returns the start condition of a companion that needs a leader among the connected nodes. */
 export function whenElected(entry: FaultState, run: ConditionContext, begin: Begin): Condition {
   const isElecting = ({ fault, state, counters }: FaultState): boolean =>
-    fault.handover !== undefined && state === 'on' && !('takeoverMs' in counters);
+    fault.end.type === 'takeover' && state === 'on' && !('takeoverMs' in counters);
   const poll = (): void => {
     if (entry.cutShort) begin('timeout');
     else if (!run.listActive().some(isElecting)) begin('takeover');
     else run.at(run.nowNs() + POLL_NS, poll);
   };
-  return { arm: (dueNs) => run.at(dueNs, poll) };
+  return { arm: poll };
 }
 
 /** Counts the handovers after which an update and a read succeeded. */
