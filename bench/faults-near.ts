@@ -1,5 +1,5 @@
 /**
- * Measures how often `faults near` names a fault that a failure needs. Each injectable bug gets simulated plain runs, and
+ * Measures how often `faults near` names a fault that a failure needs. Each injectable bug gets simulated default runs, and
  * the faults of each invalid one are shrunk until none can be removed without losing the anomaly that the summary shows
  * first. The standing faults, which last throughout a run, count neither as needed nor as named.
  *

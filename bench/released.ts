@@ -1,13 +1,13 @@
 /**
- * Measures how soon hunts or plain runs without flags find the published bugs of released versions, and checks that the fixed
+ * Measures how soon hunts or default runs without flags find the published bugs of released versions, and checks that the fixed
  * versions do not show them. It uses the installed servers, and those that the user has unpacked.
  *
  *   --releases DIR     has a directory for each version, such as etcd-3.4.3/bin/etcd
  *   --only etcd-10219  the bugs, or the targets whose bugs are searched for          (default: all)
  *   --versions fixed   `faulty`, `fixed`, or both with a comma                       (default: both)
  *   --for 5m           the budget of each hunt, which ends once it has all its bugs  (default 10m)
- *   --runs 2           performs this many plain runs instead of each hunt
- *   --seed 7           the seed of each hunt, or of the first plain run              (default 1)
+ *   --runs 2           performs this many default runs instead of each hunt
+ *   --seed 7           the seed of each hunt, or of the first default run              (default 1)
  *   --checkout DIR     the built checkout to measure                                 (default: this one)
  *
  * Arguments after `--` are passed to every hunt or run. The exit code is 1 if a fixed version shows its bug, and otherwise 2 if a

@@ -1,6 +1,6 @@
 /**
  * Compares the cost of Docker with that of network namespaces: the time to start and remove a cluster of five Raft nodes,
- * and to inject and heal each kind of fault of a plain run. The two runtimes take turns, and the times are medians.
+ * and to inject and heal each kind of fault of a default run. The two runtimes take turns, and the times are medians.
  *
  *     npm run build && node bench/runtimes.ts [--rounds 5] [--runs 3]
  *

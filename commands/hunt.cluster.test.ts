@@ -161,7 +161,7 @@ test('known signatures pass, and shards merge', async () => {
   ]);
 });
 
-test('the first run has the extreme knobs, and the result names what the hunt has not tested', async () => {
+test('the first run has the extreme server settings, and the result names what the hunt has not tested', async () => {
   const target = writeTarget(
     'knobs.ts',
     `...defectiveTarget('none'), knobs: () => ({ compaction: [{ args: ['every=10'] }, { args: ['every=2000'] }] })`,

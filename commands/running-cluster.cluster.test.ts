@@ -47,7 +47,7 @@ test('a run removes its keys from the built-in store, and no others', async () =
   client.close();
 });
 
-test('a plain run never kills the only copy of data in memory (nightly)', async () => {
+test('a default run never kills the only copy of data in memory (nightly)', async () => {
   const node = await up('--runtime process --option durable=false');
   const before = await RespClient.open(node, signal);
   await before.request(['SET', 'mine', '1']);

@@ -1,4 +1,4 @@
-/** Checks the caveats and knobs of all built-in targets. A misspelled key would silently disable a caveat. */
+/** Checks the caveats and server settings of all built-in targets. A misspelled key would silently disable a caveat. */
 import { describe, expect, test } from 'vitest';
 import { FAULT_KINDS, KILL_THEN_POWER, shapeNames } from '../src/nemesis/kinds.ts';
 import { loadTarget, TARGETS, WORKLOADS } from '../src/runner/setup/user-modules.ts';
@@ -50,12 +50,12 @@ describe.each([...TARGETS, ...URLS])('%s', (name) => {
     }
   });
 
-  test('has knobs with arguments if hermes starts its nodes', async () => {
+  test('has server settings with arguments if hermes starts its nodes', async () => {
     const target = await load();
     for (const version of [undefined, '2.9.10', '18.6']) {
-      const knobs = Object.values(target.knobs?.(version) ?? {});
-      expect(knobs.length > 0).toBe(target.program !== undefined);
-      for (const values of knobs) {
+      const serverSettings = Object.values(target.knobs?.(version) ?? {});
+      expect(serverSettings.length > 0).toBe(target.program !== undefined);
+      for (const values of serverSettings) {
         expect(values).not.toEqual([]);
         for (const { args } of values) expect(args).not.toEqual([]);
       }

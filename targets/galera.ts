@@ -24,7 +24,7 @@ import {
   type StartOptions,
   type Target,
 } from '../src/cluster/target-api.ts';
-import { INNODB_KNOBS, mariadbProgram } from './mariadb.ts';
+import { INNODB_SETTINGS, mariadbProgram } from './mariadb.ts';
 import { LARGE_VALUE_BYTES } from './shared/value-limit.ts';
 
 const LIBRARY = 'libgalera_smm.so';
@@ -126,9 +126,9 @@ function galera(mode: string): Target {
     failoverMs: 6_000, // A node is suspected after 5 s, and the others then form a new view.
     dynamicQuorum: true,
     // `survives` is omitted, because overlapping crashes can lose the quorum, which only an operator restores.
-    // A small gcache is not a knob, because a running node exits if it needs a full state transfer by rsync.
+    // A small gcache is not a server setting, because a running node exits if it needs a full state transfer by rsync.
     knobs: () => ({
-      ...INNODB_KNOBS,
+      ...INNODB_SETTINGS,
       appliers: [8, 2].map((count) => ({ args: [`--wsrep-slave-threads=${count}`] })),
     }),
     // Galera replicates OPTIMIZE TABLE as a schema change, during which it does not promise to tolerate a crash.

@@ -67,7 +67,7 @@ const CREATE_ROOT = `echo "FLUSH PRIVILEGES;
 GRANT ALL ON *.* TO root@'%' IDENTIFIED BY '$MYSQL_PWD' WITH GRANT OPTION;" |
 mariadbd --no-defaults --bootstrap --debug-no-sync --silent-startup "$1"`;
 
-export const INNODB_KNOBS: Knobs = {
+export const INNODB_SETTINGS: Knobs = {
   redoLog: [{ args: ['--innodb-log-file-size=4M'] }],
   flushing: [
     { args: ['--innodb-max-dirty-pages-pct=0.001', '--innodb-max-dirty-pages-pct-lwm=0.001'] },
@@ -95,7 +95,7 @@ function mariadb(mode: string): Target {
     failoverMs: 2_000, // There is no failover: the server is restarted.
     survives: { data: 'disk' },
     // Only the `binlog` mode enables the binary log, so `binlogRotation` has no effect in the others.
-    knobs: () => ({ ...INNODB_KNOBS, binlogRotation: [{ args: ['--max-binlog-size=16K'] }] }),
+    knobs: () => ({ ...INNODB_SETTINGS, binlogRotation: [{ args: ['--max-binlog-size=16K'] }] }),
     maintenance: {
       'flush-logs': flushLogs,
       'resize-redo-log': resizeRedoLog,

@@ -45,7 +45,7 @@ const PARAMETERS = [
 /** Since version 5.0, the server waits 15 s after SIGTERM by default, which is longer than a graceful stop may take. */
 const SHORT_SHUTDOWN = 'shutdownTimeoutMillisForSignaledShutdown=1000';
 
-const KNOBS: Knobs = {
+const SERVER_SETTINGS: Knobs = {
   checkpoints: [1, 5].map((seconds) => ({ args: [`--syncdelay=${seconds}`] })),
   batches: [1, 10].map((size) => ({
     args: ['replBatchLimitOperations', 'bgSyncOplogFetcherBatchSize'].map(
@@ -57,9 +57,9 @@ const KNOBS: Knobs = {
 };
 
 /** A server before version 5 rejects `minSnapshotHistoryWindowInSeconds`. */
-function listKnobs(version = ''): Knobs {
-  const { history: _, ...older } = KNOBS;
-  return Number.parseInt(version) < 5 ? older : KNOBS;
+function listServerSettings(version = ''): Knobs {
+  const { history: _, ...older } = SERVER_SETTINGS;
+  return Number.parseInt(version) < 5 ? older : SERVER_SETTINGS;
 }
 
 export default mongodb('linearizable');
@@ -78,7 +78,7 @@ function mongodb(mode: string): Target {
     dataFiles: ['collection-*.wt', 'index-*.wt', 'journal/WiredTigerLog.*'],
     failoverMs: 3_000,
     survives: { data: 'disk' },
-    knobs: listKnobs,
+    knobs: listServerSettings,
     maintenance: {
       checkpoint: (node, signal) => runCommand(node, { fsync: 1 }, 'admin', signal),
       compact(node, signal) {

@@ -18,7 +18,7 @@ test('the mode sync sets sync_interval, and rejects a version that lacks it', ()
 });
 
 test.each(['2.9.10', '2.15.1'])(
-  'the knob of %s selects files that keep the mode sync',
+  'the server setting of %s selects files that keep the mode sync',
   (version) => {
     const { files } =
       nats.inMode?.('sync').program?.(node, { bootstrap: true, initialMembers: ['n1'] }) ?? {};

@@ -52,7 +52,7 @@ function nats(mode: string): Target {
 }
 
 /**
- * JetStream's settings have no flags, so the only knob selects another of the files that `program` writes. The last
+ * JetStream's settings have no flags, so the only server setting selects another of the files that `program` writes. The last
  * `--config` takes precedence.
  */
 function knobs(version: string | undefined): Knobs {

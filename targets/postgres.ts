@@ -93,7 +93,7 @@ const MODES = [
   },
 ] as const;
 
-const KNOBS: Knobs = {
+const SERVER_SETTINGS: Knobs = {
   // Each forced switch to a new WAL segment triggers a checkpoint. A lagging standby still needs the old segments.
   checkpoints: [2, 5].map((seconds) => ({
     args: [
@@ -109,9 +109,9 @@ const KNOBS: Knobs = {
 };
 
 /** A server before version 13 rejects `wal_keep_size`. */
-function listKnobs(version = ''): Knobs {
-  const { checkpoints: _, ...older } = KNOBS;
-  return Number.parseInt(version) < 13 ? older : KNOBS;
+function listServerSettings(version = ''): Knobs {
+  const { checkpoints: _, ...older } = SERVER_SETTINGS;
+  return Number.parseInt(version) < 13 ? older : SERVER_SETTINGS;
 }
 
 /** After the default second, the clients that wait behind a deadlock would time out before it is reported. */
@@ -160,7 +160,7 @@ function postgres(mode: string): Target {
     failoverMs: 1_000, // There is no failover: the primary is restarted.
     fixedLeader: true,
     survives: { data: 'disk' },
-    knobs: listKnobs,
+    knobs: listServerSettings,
     maintenance: MAINTENANCE,
     passwordVariable: 'PGPASSWORD',
     program: (node) => program(node, mode === 'synchronous'),

@@ -65,7 +65,7 @@ function breakRegisters(history: History): Violation[] {
   );
   const phantom = events.map((event) => (event === read ? { ...event, value: A } : event));
   const [expected] = cas.value as [Value, Value];
-  const append = (...steps: readonly Step[]): History => appendSteps(history, cas.key, steps);
+  const append = (...steps: readonly Step[]): History => appendCrashes(history, cas.key, steps);
   const writes: Step[] = [
     [0, 'write', A],
     [1, 'write', B],
@@ -92,7 +92,7 @@ function breakRegisters(history: History): Violation[] {
 }
 
 function breakLists(history: History): Violation[] {
-  const append = (...steps: readonly Step[]): History => appendSteps(history, NEW_KEY, steps);
+  const append = (...steps: readonly Step[]): History => appendCrashes(history, NEW_KEY, steps);
   return [
     toViolation(
       'reordered appends',
@@ -116,7 +116,7 @@ function breakTransactions(history: History): Violation[] {
     ...txns: readonly (readonly [number, ...Value[]])[]
   ): Violation => ({
     name,
-    history: appendSteps(
+    history: appendCrashes(
       history,
       undefined,
       txns.map(([client, ...micros]) => [client, 'txn', micros]),
@@ -168,7 +168,11 @@ function toViolation(name: string, history: History, checks: readonly string[]):
 /** A successful operation of a new client. For a read or a transaction, `value` includes the results. */
 type Step = readonly [client: number, f: string, value: Value];
 
-function appendSteps(history: History, key: HistoryEvent['key'], steps: readonly Step[]): History {
+function appendCrashes(
+  history: History,
+  key: HistoryEvent['key'],
+  steps: readonly Step[],
+): History {
   const last = history.events.at(-1) as HistoryEvent;
   const added = steps.flatMap(([client, f, value]) => {
     const op = { process: 1_000_000 + client, f, ...(key !== undefined && { key }) };

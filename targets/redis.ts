@@ -37,7 +37,7 @@ const LEADER_TIMEOUT_MS = 1_500;
 /** Sentinel's `down-after-milliseconds`. */
 const DOWN_AFTER_MS = 1_000;
 
-const KNOBS: Knobs = {
+const SERVER_SETTINGS: Knobs = {
   rewrites: ['1kb', '64kb'].map((size) => ({
     args: ['--auto-aof-rewrite-min-size', size, '--auto-aof-rewrite-percentage', '10'],
   })),
@@ -49,14 +49,14 @@ const KNOBS: Knobs = {
   listNodes: [{ args: ['--list-max-ziplist-size', '1', '--list-compress-depth', '1'] }],
 };
 
-/** The settings of the knobs, as CONFIG REWRITE spells them. */
-const KNOB_SETTINGS =
+/** The settings of the server settings, as CONFIG REWRITE spells them. */
+const SETTING_VALUES =
   'auto-aof-rewrite-[a-z-]+|repl-backlog-size|repl-diskless-(load|sync)|list-max-[a-z]+-size|list-compress-depth';
 
 /** A server before version 6 rejects `repl-diskless-load`. */
-function listKnobs(version = ''): Knobs {
-  const { fullSync: _, ...older } = KNOBS;
-  return Number.parseInt(version) < 6 ? older : KNOBS;
+function listServerSettings(version = ''): Knobs {
+  const { fullSync: _, ...older } = SERVER_SETTINGS;
+  return Number.parseInt(version) < 6 ? older : SERVER_SETTINGS;
 }
 
 /** hermes observes only the server's exit, so a sentinel that exits stops the server, which is its shell's parent. */
@@ -83,7 +83,7 @@ export function withSentinel(name: string, mode = 'primary'): Target {
     fixedLeader: mode === NO_FAILOVER.name,
     failoverCaveat: { text: FAILOVER_CAVEAT, applies: mayHaveFailedOver },
     survives: { data: 'disk' },
-    knobs: listKnobs,
+    knobs: listServerSettings,
     maintenance: {
       'aof-rewrite': (node, signal) => sendCommand(node, ['BGREWRITEAOF'], signal),
       snapshot: (node, signal) => sendCommand(node, ['BGSAVE', 'SCHEDULE'], signal),
@@ -93,12 +93,12 @@ export function withSentinel(name: string, mode = 'primary'): Target {
       command: server,
       args: ['server.conf'],
       files: configFiles(node, mode !== NO_FAILOVER.name),
-      // CONFIG REWRITE stores the knobs, which would otherwise outlast a restart without them.
+      // CONFIG REWRITE stores the server settings, which would otherwise outlast a restart without them.
       beforeEach: [
         [
           'sh',
           '-c',
-          `grep -Ev '^(${KNOB_SETTINGS}) ' server.conf >new.conf && mv new.conf server.conf`,
+          `grep -Ev '^(${SETTING_VALUES}) ' server.conf >new.conf && mv new.conf server.conf`,
         ],
       ],
       beside: [['sh', '-c', RUN_SENTINEL, 'sh', server]],

@@ -73,7 +73,7 @@ const FORWARD_ARGS = 'JVMFLAGS="$JVMFLAGS ${*:3}"\n';
 /** Every snapshot starts a new transaction log, for which ZooKeeper would otherwise preallocate 64 MB. */
 const SMALL_LOGS = '-Dzookeeper.preAllocSize=16';
 
-const KNOBS: Knobs = {
+const SERVER_SETTINGS: Knobs = {
   snapshots: [10, 200].map((count) => ({ args: [`-Dzookeeper.snapCount=${count}`, SMALL_LOGS] })),
   // The limit must be at least twice the preallocation, or every commit starts a new log.
   logRotation: [{ args: ['-Dzookeeper.txnLogSizeLimitInKb=32', SMALL_LOGS] }],
@@ -108,7 +108,7 @@ function zookeeper(mode: string): Target {
     survives: { data: 'disk' },
     // There are no maintenance operations: `reconfig` needs a setting that changes what every run
     // writes, and `snapshot` needs the admin server of 3.9.
-    knobs: () => KNOBS,
+    knobs: () => SERVER_SETTINGS,
     program,
     async ready(node, signal) {
       // A standalone server may neither serve nor close a connection that it accepted while it was starting.

@@ -1,4 +1,4 @@
-/** Searches one release for its bugs, with a hunt or with plain runs, and lists the failures. */
+/** Searches one release for its bugs, with a hunt or with default runs, and lists the failures. */
 import { globSync, readFileSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { getSignature } from '../../src/checkers/signature.ts';

@@ -81,8 +81,8 @@ const target: Target = {
   /* If acknowledged writes survive a crash, a run also kills all nodes at once. Otherwise, declare 'memory'. */
   // survives: { data: 'disk' },
 
-  /* A knob makes rare code run often, such as snapshots. hermes appends its `args` to those of `program`. */
-  // knobs: () => ({ checkpoints: [{ args: ['--wal_autocheckpoint=1'] }] }),
+  /* A server setting makes rare code run often, such as snapshots. hermes appends its `args` to those of `program`. */
+  // server settings: () => ({ checkpoints: [{ args: ['--wal_autocheckpoint=1'] }] }),
 
   /* Most faults of a busy system then hit its leader. */
   // leader: async (nodes) => nodes[0]?.name,

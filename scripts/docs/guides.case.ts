@@ -15,7 +15,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { executableBlocks } from './fenced-blocks.ts';
 import { readDoc, ROOT } from './paths.ts';
 
-/** This timeout only ends a hang. A plain run of a target takes about two minutes, and longer on a busy machine. */
+/** This timeout only ends a hang. A default run of a target takes about two minutes, and longer on a busy machine. */
 const TIMEOUT_MS = 400_000;
 
 /** These entries are too large to copy, so they are linked or omitted. */

@@ -1,5 +1,5 @@
 /**
- * A store for the tests of disk steps, which syncs every write to a log. Its compaction removes the log before it renames
+ * A store for the tests of disk operations, which syncs every write to a log. Its compaction removes the log before it renames
  * the new one, unless `FIXED` is set, so only a crash exactly between those two steps loses data.
  */
 import type { NodeInfo, Target, Value } from '../cluster/target-api.ts';

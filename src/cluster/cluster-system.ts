@@ -8,7 +8,7 @@ import { redactLog } from '../base/secrets.ts';
 import { abortAfter, setLongTimeout, withTimeout } from '../base/timers.ts';
 import { describeError } from '../base/client-error.ts';
 import type { NodeName, NodeStatus } from '../base/operation.ts';
-import { SAME_WRITE_MS } from '../nemesis/disk-steps.ts';
+import { SAME_WRITE_MS } from '../nemesis/disk-operations.ts';
 import { type Injection, type FaultReport, restoresDefaults } from '../nemesis/fault.ts';
 import type { Timing } from './runtime.ts';
 import type { Capabilities, Session, System, SystemEvent } from './system.ts';

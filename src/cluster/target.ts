@@ -26,7 +26,7 @@ export interface Target<V = Value> {
   readonly usualWorkload?: string;
   /**
    * The length of the longest ASCII string that the client can write in place of an integer, even in a compare-and-set,
-   * which has two. Declaring it enables `--value-size` and the heavy rounds of `hermes hunt`.
+   * which has two. Declaring it enables `--value-size` and the large-value rounds of `hermes hunt`.
    */
   readonly maxValueBytes?: number | undefined;
   /**
@@ -173,18 +173,18 @@ export interface Target<V = Value> {
   readonly restartHazard?: string | undefined;
   /**
    * Where acknowledged data is kept. With `disk`, `hermes hunt` and `--nemesis fitted` also kill all nodes at once and
-   * cut their power. Otherwise they always spare a node that has the data. A plain run kills the only node of a cluster
+   * cut their power. Otherwise they always spare a node that has the data. A default run kills the only node of a cluster
    * unless this is `memory`.
    */
   readonly survives?: { readonly data: 'memory' | 'disk' };
   /**
    * Returns the settings that `hermes fuzz` and `hermes hunt` draw from the seed, for the version that the server reports.
-   * A knob may change how often rare code runs, such as snapshots or elections, but never what the system promises.
-   * A plain run later restarts the nodes without the knobs, except for those that set `failoverMs`.
+   * A server setting may change how often rare code runs, such as snapshots or elections, but never what the system promises.
+   * A default run later restarts the nodes without the server settings, except for those that set `failoverMs`.
    */
   knobs?(version: string | undefined): Knobs;
   /**
-   * Operations that must not affect the data, such as a checkpoint, by name. A plain run calls them in the background, and
+   * Operations that must not affect the data, such as a checkpoint, by name. A default run calls them in the background, and
    * `--nemesis steps` and `hermes hunt` interrupt them with faults, but never on nodes that hermes did not start. Errors are only reported.
    */
   readonly maintenance?: Readonly<
@@ -192,7 +192,7 @@ export interface Target<V = Value> {
   >;
 }
 
-/** The values of each knob other than the system's default, with the most extreme one first. */
+/** The values of each server setting other than the system's default, with the most extreme one first. */
 export type Knobs = Readonly<Record<string, readonly KnobValue[]>>;
 
 export interface KnobValue {

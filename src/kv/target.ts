@@ -47,7 +47,7 @@ export default {
       revision: protocol.revision,
       modes: protocol.modes ?? [],
       options: Object.keys(protocol.options),
-      knobs: listKnobs(protocol),
+      knobs: listServerSettings(protocol),
       volatile: !recoversAll,
       ...(recoversAll && { recoversAll }),
       trustedClient: true,
@@ -104,13 +104,13 @@ function createTarget(
 }
 
 /** Lists the values other than the default that runs and hunts try for each option. */
-function listKnobs({ options }: Protocol): NonNullable<Subject['knobs']> {
-  const knobs = Object.entries(options).map(([name, option]) => {
+function listServerSettings({ options }: Protocol): NonNullable<Subject['knobs']> {
+  const serverSettings = Object.entries(options).map(([name, option]) => {
     const isSwitch = typeof option.default === 'boolean';
     const { others = isSwitch ? [!option.default] : [], isVariant = isSwitch } = option;
     return [name, others.map((value) => ({ options: [`${name}=${value}`], isVariant }))] as const;
   });
-  return Object.fromEntries(knobs);
+  return Object.fromEntries(serverSettings);
 }
 
 function scheduleWarnings(

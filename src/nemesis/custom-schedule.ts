@@ -1,7 +1,7 @@
 /** The form in which users write fault schedules. `runner/setup/guard-nemesis.ts` validates and converts it. */
 import type { NodeName, OpName } from '../base/operation.ts';
 import type { Random } from '../base/random.ts';
-import type { StepTrigger } from './disk-steps.ts';
+import type { DiskTrigger } from './disk-operations.ts';
 import type { FaultKind } from './kinds.ts';
 import type { FaultFields } from './selection.ts';
 
@@ -11,7 +11,7 @@ export interface FaultSpec extends FaultFields {
   /** If set, the fault is injected only after an operation with this name succeeds at or after `atNs`. */
   readonly after?: OpName;
   /** If set, a kill or a power loss is injected exactly before a disk operation of its first node, at or after `atNs`. */
-  readonly atStep?: StepTrigger;
+  readonly atStep?: DiskTrigger;
   /** How long the fault waits for `after` or `atStep` before it is injected anyway. The defaults are `forNs` and 2.2 s. */
   readonly waitNs?: number;
   /** The target's maintenance operation that the fault's first node repeats until the fault is injected. */

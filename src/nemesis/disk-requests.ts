@@ -1,5 +1,5 @@
 /** Defines the requests through which faults act on a node's data directories. */
-import type { Trap } from './disk-steps.ts';
+import type { Breakpoint } from './disk-operations.ts';
 
 /** The failures of a disk. An empty object describes a healthy one. */
 export interface DiskFailures {
@@ -26,12 +26,12 @@ export type DiskRequest =
   /** Replaces the failures. It returns `writesFailed`, `syncsFailed` and `syncsDelayed` since the previous `fail` request. */
   | { readonly op: 'fail'; readonly failures: DiskFailures }
   /**
-   * Replaces or removes the trap. The requests that it holds are performed, unless the node was killed. It returns how often
-   * each step has occurred since the previous `trap` request.
+   * Replaces or removes the breakpoint. The requests that it holds are performed, unless the node was killed. It returns how often
+   * each operation has occurred since the previous `breakpoint` request.
    */
-  | { readonly op: 'trap'; readonly trap?: Trap; readonly wasKilled?: true }
-  /** Waits until the trap has tripped, and returns the step as `detail`. A trap that does not trip in time is removed. */
-  | { readonly op: 'await-trap'; readonly timeoutMs: number }
+  | { readonly op: 'breakpoint'; readonly breakpoint?: Breakpoint; readonly wasKilled?: true }
+  /** Waits until the breakpoint has tripped, and returns the operation as `detail`. A breakpoint that does not trip in time is removed. */
+  | { readonly op: 'await-breakpoint'; readonly timeoutMs: number }
   /**
    * Cuts the power after the node's processes were killed. It returns `bytesDropped` and `entriesDropped`, and
    * `bytesWritten` since the previous cut or flush.

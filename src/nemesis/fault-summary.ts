@@ -1,6 +1,6 @@
 /** Describes a fault as the nemesis events of a history do. Reports read those events, and need no plan. */
 import { given } from '../base/given.ts';
-import type { StepTrigger } from './disk-steps.ts';
+import type { DiskTrigger } from './disk-operations.ts';
 import { type Fault, type Injection, isLongOutage, restoresDefaults } from './fault.ts';
 import { findActivity, findWait } from './timing-access.ts';
 
@@ -9,7 +9,7 @@ export interface FaultSummary extends Pick<
   'kind' | 'shape' | 'nodes' | 'links' | 'params' | 'messageTypes'
 > {
   /** The disk operation and the maintenance operation that the fault interrupts. */
-  readonly atStep?: StepTrigger;
+  readonly atStep?: DiskTrigger;
   readonly maintenance?: string;
 }
 

@@ -1,7 +1,7 @@
 /** Formats faults and schedules, as in `partition halves {n1 n2 | n3}`. */
 import { plural } from '../base/format.ts';
 import type { NodeName } from '../base/operation.ts';
-import { formatStepTrigger } from './disk-steps.ts';
+import { formatDiskTrigger } from './disk-operations.ts';
 import { parseDistribution } from './distribution.ts';
 import { type CoverageGoal, type Fault, type Schedule, scheduleEndNs } from './fault.ts';
 import type { End, Episode, Wait } from './timing.ts';
@@ -146,7 +146,7 @@ export function formatMoment({
   atStep,
   maintenance,
 }: Pick<FaultSummary, 'atStep' | 'maintenance'>): string {
-  return [atStep && formatStepTrigger(atStep), maintenance && `during ${maintenance}`]
+  return [atStep && formatDiskTrigger(atStep), maintenance && `during ${maintenance}`]
     .filter(Boolean)
     .join(' ');
 }

@@ -42,15 +42,15 @@ export interface Fault extends Injection, Timing {}
 export const HANDOVER_SEQUENCE = 1;
 
 /** A series of handovers that brings the nodes into a state which a single one cannot. */
-export interface MoveSequence {
+export interface HandoverScript {
   readonly name: string;
-  /** The reason why the run cannot make these moves, if there is one. */
+  /** The reason why the run cannot follow this script, if there is one. */
   readonly obstacle?: string;
 }
 
 /** What a run must have done before its handovers end. */
 export interface CoverageGoal {
-  /** The number of handovers to attempt. These include the sequences of moves. */
+  /** The number of handovers to attempt. These include the handover scripts. */
   readonly handovers: number;
   /** The number of updates that must be acknowledged during the faults. */
   readonly updates: number;
@@ -177,8 +177,8 @@ export interface Schedule {
   readonly faults: readonly Fault[];
   /** The kinds that were selected but not scheduled, each with the reason. */
   readonly skipped: readonly { readonly kind: FaultKind; readonly reason: string }[];
-  /** The sequences of moves that apply to the system, if the schedule has handovers. */
-  readonly sequences?: readonly MoveSequence[];
+  /** The handover scripts that apply to the system, if the schedule has handovers. */
+  readonly sequences?: readonly HandoverScript[];
   /** If set, the handovers end once the run has this coverage, instead of at a fixed time. */
   readonly coverage?: CoverageGoal;
   /** The reason for each action that the episodes must not draw. */

@@ -16,7 +16,7 @@ describe('the grammar of --nemesis', () => {
     expect(text('partition:halves', 'partition')).toBe('partition');
   });
 
-  test('expands a bare kind to all of its shapes', () => {
+  test('expands a kind without a shape to all of its shapes', () => {
     expect(parseNemesis(['messages'])).toEqual([
       { kind: 'messages', shapes: shapeNames('messages'), shapesNamed: false, asked: true },
     ]);

@@ -62,14 +62,16 @@ test('a torn write crashes the node while its fsync is stalled', () => {
   const lab = new Lab();
   lab.respond = ({ op }) => ({
     counters: {},
-    ...(op === 'await-trap' && { detail: 'sync of log' }),
+    ...(op === 'await-breakpoint' && { detail: 'sync of log' }),
   });
   // A stalled fsync alone does not prove that any data was lost.
   expect(run(lab, { kind: 'disk', shape: 'torn' })).toMatchObject({
     bitten: false,
     counters: { syncsStalled: 1 },
   });
-  expect(lab.log.join()).toBe('trap n1,await-trap n1,kill n1,cut n1,trap n1,heal,start n1');
+  expect(lab.log.join()).toBe(
+    'breakpoint n1,await-breakpoint n1,kill n1,cut n1,breakpoint n1,heal,start n1',
+  );
 });
 
 test('a cluster without disks rejects a power loss and kills nothing', () => {

@@ -41,7 +41,7 @@ interface Circumstances {
   readonly real: boolean;
   readonly isSwarm: boolean;
   readonly followsHandovers: boolean;
-  readonly isFragile: boolean;
+  readonly settlesSlowly: boolean;
   readonly isTimed: boolean;
 }
 
@@ -65,8 +65,8 @@ const AFTER_HANDOVERS: Variation = {
   lengths: [0.55, 0.85],
   briefThirds: 0,
 };
-/** A fragile system takes long to readmit a node that it has given up on, which its handovers have already tested. */
-const FRAGILE_LENGTHS = [0.15, 0.3];
+/** A system that settles slowly takes long to readmit a node that it has given up on, which its handovers have already tested. */
+const SLOW_SETTLING_LENGTHS = [0.15, 0.3];
 
 /**
  * A node that is cut off or paused matters mostly if the others replace it, so the faults of a third-party system outlast
@@ -88,10 +88,10 @@ export function drawsAllKinds(preset: Preset | undefined): boolean {
 
 export function selectVariation(
   preset: Preset | undefined,
-  { external, real, isSwarm, followsHandovers, isFragile, isTimed }: Circumstances,
+  { external, real, isSwarm, followsHandovers, settlesSlowly, isTimed }: Circumstances,
 ): Variation {
   if (followsHandovers)
-    return isFragile ? { ...AFTER_HANDOVERS, lengths: FRAGILE_LENGTHS } : AFTER_HANDOVERS;
+    return settlesSlowly ? { ...AFTER_HANDOVERS, lengths: SLOW_SETTLING_LENGTHS } : AFTER_HANDOVERS;
   if (!drawsAllKinds(preset)) {
     const outside = isTimed ? TIMED : { ...USUAL, lengths: [0.7, 1.6, 1.6] };
     const usual = external ? outside : USUAL;

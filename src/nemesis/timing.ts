@@ -3,7 +3,7 @@
  * its end is reached. `runner/run/faults/` implements each variant.
  */
 import type { NodeName, OpName } from '../base/operation.ts';
-import type { StepTrigger } from './disk-steps.ts';
+import type { DiskTrigger } from './disk-operations.ts';
 
 export interface Timing {
   readonly due: Due;
@@ -113,7 +113,7 @@ export interface MessageTrigger {
 /** The fault's first node is held immediately before a disk operation. */
 export interface DiskOperationWait {
   readonly type: 'disk-operation';
-  readonly at: StepTrigger;
+  readonly at: DiskTrigger;
   /** This can only extend the usual timeout, which depends on whether the node is recovering. */
   readonly timeoutNs?: number;
   /** If set, the fault is left out unless the operation occurs in the recovery from the previous fault. */
@@ -193,7 +193,7 @@ export interface Handover {
   readonly type: 'handover';
   /** If set, the nodes that are cut off get as many updates as possible, and the others as few operations. */
   readonly floods?: true;
-  /** The name of the sequence of moves that ends with this handover. */
+  /** The name of the handover script that ends with this handover. */
   readonly completes?: string;
 }
 

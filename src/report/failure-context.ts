@@ -95,7 +95,7 @@ function isPromiseViolated(plan: Plan, anomalies: AnomalyTypes): boolean {
     suite,
     plan.panicPatterns,
   ];
-  // The seed draws knobs only if the user has passed no arguments, which could disable fsync, for example.
+  // The seed draws server settings only if the user has passed no arguments, which could disable fsync, for example.
   const hasUserSettings = plan.args !== undefined && plan.knobs === undefined;
   return (
     hasFindings(plan) &&

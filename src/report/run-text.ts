@@ -13,7 +13,7 @@ import { isSkipped } from '../runner/run/faults/fault-record.ts';
 import type { Results } from '../runner/run/results/results.ts';
 import type { KindAvailability } from '../runner/run/outages/availability.ts';
 import { selectPassLines } from './brief-summary.ts';
-import { listMaintenanceLines, listStepLines } from './disk-steps.ts';
+import { listMaintenanceLines, listCrashPointLines } from './disk-operations.ts';
 import { narrowPlan } from '../runner/plan/caveat.ts';
 import { describeFailureContext } from './failure-context.ts';
 import { describeDeferred, describeOnlineViolation } from './online-check-text.ts';
@@ -74,7 +74,7 @@ export function runLines(
     ['power loss', describePowerLoss(results)],
     ...logRows(results),
     ['tested', describeTest(results)],
-    ['settings', describeKnobs(results)],
+    ['settings', describeServerSettings(results)],
     ['upgrade', describeUpgrade(results)],
     ...labelRows('operations', [
       ...countOperations(results),
@@ -163,7 +163,7 @@ function describeTest(results: Results): string {
   return `${name}, ${where}, ${workload} ${results.isTest ? 'test' : 'workload'}, ${plural(clients, 'client')}, ${duration(durationMs)}`;
 }
 
-export function describeKnobs({
+export function describeServerSettings({
   knobs,
   defaults,
 }: Pick<Results, 'knobs' | 'defaults'>): string | undefined {
@@ -224,7 +224,7 @@ export function describeHandovers({ handovers, fixedLeader }: Results): string |
   return `${plural(handovers, 'time')}, the partition moved and a new majority served clients`;
 }
 
-/** A plain run assumes that data on disk survives a power loss, which not every system promises. */
+/** A default run assumes that data on disk survives a power loss, which not every system promises. */
 export function describePowerLoss({
   valid,
   known,
@@ -259,7 +259,7 @@ export function describeEpisodes({ episodes }: Results): string | undefined {
     .join('; ');
 }
 
-export function describeFinalTour({ finalTour }: Results): string | undefined {
+export function describeFinalPartitions({ finalTour }: Results): string | undefined {
   return (
     finalTour &&
     `${finalTour.served} of ${plural(finalTour.partitions, 'majority', 'majorities')} served every key`
@@ -439,8 +439,8 @@ function detailLines(results: Results): Line[] {
     ['races', describeRaces(results)],
     ['handovers', describeHandovers(results)],
     ['episodes', describeEpisodes(results)],
-    ['majorities', describeFinalTour(results)],
-    ...listStepLines(results.diskSteps, true),
+    ['majorities', describeFinalPartitions(results)],
+    ...listCrashPointLines(results.diskSteps, true),
     ...listMaintenanceLines(results),
     ['longest', describeLongestFaults(results)],
     ['leader', describeLeaderChanges(results)],

@@ -5,7 +5,7 @@ import { labelRows, type Line, withText } from './text.ts';
 
 const MAX_MASKED_PATHS = 30;
 
-/** A pass lists the masked paths, which may hide a bug. It shows the unmet obligations as its weakness instead. */
+/** A pass lists the masked paths, which may hide a bug. It shows the unmet requirements as its weakness instead. */
 export function comparisonLines(comparison: Comparison | undefined, isPass: boolean): Line[] {
   if (comparison === undefined) return [];
   const { atomic, masked, unmet, differences, notes = [] } = comparison;

@@ -23,7 +23,7 @@ import { distortsWaits } from '../nemesis/kinds/clock.ts';
 import { checkNodeLogs } from '../checkers/analyze/node-logs.ts';
 import { formatRepeatCommand } from './plan/plan-request.ts';
 import { findDamage, mayExhaustSpace } from './run/verdict/payload-verdict.ts';
-import { nameDiskSteps } from './run/verdict/name-disk-steps.ts';
+import { nameDiskOperations } from './run/verdict/name-disk-operations.ts';
 import { readSamples } from './run/results/read-samples.ts';
 import { makeResults, type Results } from './run/results/results.ts';
 import { hasHandovers } from '../nemesis/fault.ts';
@@ -192,7 +192,7 @@ function decideVerdict(
   );
   const revealed = revealUnknown(amended, options.knownSignatures);
   const hinted = explainVerdict(suggestLeaderOnly(revealed, plan, runRecord), plan, context);
-  const verdict = nameOwnStall(nameDiskSteps(hinted, runRecord, history), loopDelay.maxMs);
+  const verdict = nameOwnStall(nameDiskOperations(hinted, runRecord, history), loopDelay.maxMs);
   if (verdict.valid !== true) return verdict;
   return { ...verdict, succeeded: history.events.filter(({ type }) => type === 'ok').length };
 }

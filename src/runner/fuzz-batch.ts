@@ -11,10 +11,10 @@ import {
   type BatchVerdict,
   findMissingFaults,
   listEffects,
-  oweKinds,
+  requireKinds,
   qualifyBatch,
 } from './requirements/required-faults.ts';
-import { checkDataFaulted, checkDiskSteps } from './requirements/fault-targets.ts';
+import { checkDataFaulted, checkDiskOperations } from './requirements/fault-targets.ts';
 
 export interface Batch extends BatchVerdict {
   /** The results in seed order. Only the last one can be invalid or unknown, unless its failures are known. */
@@ -66,11 +66,11 @@ export function combineRuns(
   >[],
   requireFaults: boolean,
 ): BatchVerdict {
-  const owed = runs.flatMap((run) => run.owedFaults ?? oweKinds(run.faults));
+  const required = runs.flatMap((run) => run.owedFaults ?? requireKinds(run.faults));
   const faults = runs.flatMap((run) => run.faults);
   const unmet = [
-    ...findMissingFaults(owed, listEffects(faults)),
-    runs.some(({ diskSteps }) => diskSteps) ? checkDiskSteps(faults) : undefined,
+    ...findMissingFaults(required, listEffects(faults)),
+    runs.some(({ diskSteps }) => diskSteps) ? checkDiskOperations(faults) : undefined,
     checkDataFaulted(faults, runs[0]?.services, runs.at(-1)?.interrupted === true),
   ].filter((each) => each !== undefined);
   // A run that needs updates is weak if it has too few, so any other run shows that the batch needs no more.

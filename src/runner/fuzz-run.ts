@@ -20,7 +20,7 @@ import { warnOfIgnoredWords } from './plan/nemesis-words.ts';
 
 import { listWeaknesses } from './requirements/requirement.ts';
 import { concludeRun } from './conclude-run.ts';
-import { findKnobFallback } from './server-settings-fallback.ts';
+import { findSettingsFallback } from './server-settings-fallback.ts';
 import { tryDefaults } from './try-defaults.ts';
 import type { FuzzObserver, FuzzResult, FuzzRunOptions, StartedRun } from './fuzz-types.ts';
 import type { OpenRun } from './run/run-extension.ts';
@@ -40,17 +40,17 @@ export async function fuzzRun(
   if (elsewhere !== undefined) return concludeRun(elsewhere, run, undefined);
   try {
     const outcome = await withSystem(run, async (opened) => {
-      const withKnobs = await tryDefaults(opened.system, run);
-      if (withKnobs !== undefined) return { withKnobs };
+      const withServerSettings = await tryDefaults(opened.system, run);
+      if (withServerSettings !== undefined) return { withServerSettings };
       const replanned = options.plan === undefined ? await replan(run, opened) : run;
       const planned = await raiseTimeout(replanned, opened);
       const recording = await recordRun(opened, planned);
       const result = await concludeRun(recording, planned, opened);
       return { ...result, detectedFailoverMs: planned.detectedFailoverMs };
     });
-    return 'withKnobs' in outcome ? startAgain(run, outcome.withKnobs) : outcome;
+    return 'withServerSettings' in outcome ? startAgain(run, outcome.withServerSettings) : outcome;
   } catch (error) {
-    const fallback = await findKnobFallback(error, run);
+    const fallback = await findSettingsFallback(error, run);
     if ('error' in fallback) throw explainStartError(fallback.error, run.plan, setup.context);
     return fuzzRun(fallback.setup, seed, options, observer);
   }
@@ -182,7 +182,7 @@ let runs = 0;
 
 /**
  * Returns a unique name for a run's cluster. It is short because it becomes part of a socket path, whose length is
- * limited. The leading zero makes the names of disk steps treat the process id as a number, even if it has only letters.
+ * limited. The leading zero makes the names of disk operations treat the process id as a number, even if it has only letters.
  */
 export function runName(): string {
   runs += 1;

@@ -1,4 +1,4 @@
-/** Runs the command on a server that rejects the knob of its target. */
+/** Runs the command on a server that rejects the server setting of its target. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
@@ -60,11 +60,15 @@ test.each([
     `{ console.error("thread 'main' panicked at a.rs:1:1:" + '\\n.'.repeat(30)); process.exit(101); }`,
     "reports a panic: thread 'main' panicked",
   ],
-])('%s during a start with knobs ends the run', { timeout: 60_000 }, async (_, crash, quote) => {
-  const { code, stdout } = await fuzz(`if (process.argv.includes('snapshots=1')) ${crash};`);
-  expect(code).toBe(254);
-  for (const text of [quote, 'snapshots=1', '--no-knobs']) expect(stdout).toContain(text);
-});
+])(
+  '%s during a start with server settings ends the run',
+  { timeout: 60_000 },
+  async (_, crash, quote) => {
+    const { code, stdout } = await fuzz(`if (process.argv.includes('snapshots=1')) ${crash};`);
+    expect(code).toBe(254);
+    for (const text of [quote, 'snapshots=1', '--no-knobs']) expect(stdout).toContain(text);
+  },
+);
 
 test('an exit that does not recur keeps the knobs, and every output calls the pass weak', async () => {
   const directory = testDirectory();

@@ -1,6 +1,6 @@
 /**
  * A node may exit during its start because its version lacks a setting that the seed chose. If that recurs, the run starts
- * with the defaults, so that it can still find other bugs. A crash ends the run, as it does without knobs.
+ * with the defaults, so that it can still find other bugs. A crash ends the run, as it does without server settings.
  */
 import { join } from 'node:path';
 import { UserError } from '../base/user-error.ts';
@@ -8,7 +8,7 @@ import { formatStatus, quoteError } from '../cluster/exits/classify-exit.ts';
 import { getEffect } from '../cluster/exits/assess-exit.ts';
 import { EarlyExitError } from '../cluster/start-errors.ts';
 import type { StartedRun } from './fuzz-types.ts';
-import type { Obligation } from './requirements/requirement.ts';
+import type { Requirement } from './requirements/requirement.ts';
 import { describePanic } from './run/logs/panics.ts';
 import { findPanics, selectPanicPatterns } from './run/logs/run-logs.ts';
 import type { TestSetup } from './setup/test-setup.ts';
@@ -16,7 +16,7 @@ import type { TestSetup } from './setup/test-setup.ts';
 const NAME = 'the server settings of the seed';
 
 /** Returns the setup for another start, whose pass is weak, or the error with which the run must end. */
-export async function findKnobFallback(
+export async function findSettingsFallback(
   error: unknown,
   { plan, directory, options, setup }: StartedRun,
 ): Promise<{ readonly setup: TestSetup } | { readonly error: unknown }> {
@@ -31,7 +31,7 @@ export async function findKnobFallback(
   if (getEffect('knobs', exit) === 'crash') return { error };
   const hasRecurred = setup.unmet?.some(({ name }) => name === NAME) === true;
   const result = hasRecurred ? 'so this run has the default settings' : 'but not during the next';
-  const unmet: Obligation = {
+  const unmet: Requirement = {
     name: NAME,
     level: 'default',
     reason: 'nothing-to-check',

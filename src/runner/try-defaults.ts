@@ -1,7 +1,7 @@
 /**
- * A plain run restarts its nodes without the knobs. A knob may affect the files, however, so that a correct server then
- * fails to start or lacks its data. Before the load, the run therefore writes a key, restarts the nodes without the knobs,
- * reads the key, and restarts them with the knobs again.
+ * A default run restarts its nodes without the server settings. A server setting may affect the files, however, so that a correct server then
+ * fails to start or lacks its data. Before the load, the run therefore writes a key, restarts the nodes without the server settings,
+ * reads the key, and restarts them with the server settings again.
  */
 import { join } from 'node:path';
 import { raceAbort } from '../base/aborted.ts';
@@ -12,7 +12,7 @@ import type { System } from '../cluster/system.ts';
 import { type Fault, type FaultReport, restoresDefaults } from '../nemesis/fault.ts';
 import { RESERVED_KEYS, sleep, withSession } from './clients/send.ts';
 import type { StartedRun } from './fuzz-types.ts';
-import type { Obligation } from './requirements/requirement.ts';
+import type { Requirement } from './requirements/requirement.ts';
 import type { Plan } from './plan/plan.ts';
 import { checkScript, type Step } from './run/start/check-scripts.ts';
 import { isExpected } from './run/start/initial-check.ts';
@@ -21,11 +21,11 @@ import type { TestSetup } from './setup/test-setup.ts';
 const FIRST_KEY = RESERVED_KEYS.trialRestart;
 const RETRY_NS = 100e6;
 
-/** Returns the setup of a run that keeps its knobs, or undefined if this run need not. After a failure, the system is unusable. */
+/** Returns the setup of a run that keeps its server settings, or undefined if this run need not. After a failure, the system is unusable. */
 export async function tryDefaults(system: System, run: StartedRun): Promise<TestSetup | undefined> {
   const { plan, setup, options, observer } = run;
   const { subject, workload } = setup.context;
-  // The run that made a given plan has tried it, and no knob of the built-in store affects its files.
+  // The run that made a given plan has tried it, and no server setting of the built-in store affects its files.
   if (!plan.temporaryKnobs || options.plan !== undefined || subject.trustedClient) return undefined;
   observer.onPhase?.('trial restart with the default settings');
   const signal = AbortSignal.any([options.interrupt, options.abort]);
@@ -35,11 +35,11 @@ export async function tryDefaults(system: System, run: StartedRun): Promise<Test
   const failure = await raceAbort(Promise.race([trial, exited.promise]), signal);
   if (failure === undefined) return undefined;
   observer.onUnconfirmed?.();
-  return keepKnobs(failure, run);
+  return keepServerSettings(failure, run);
 }
 
 /** A server may reject the files of another setting even by a panic, so a crash makes the pass weak instead of invalid. */
-function keepKnobs(failure: string | Exit, { setup, directory }: StartedRun): TestSetup {
+function keepServerSettings(failure: string | Exit, { setup, directory }: StartedRun): TestSetup {
   const hasExited = typeof failure !== 'string';
   const cause = hasExited
     ? `${failure.node} exited with ${formatStatus(failure)}${quoteError(failure)}`
@@ -47,7 +47,7 @@ function keepKnobs(failure: string | Exit, { setup, directory }: StartedRun): Te
   const problem = redact(`in a trial restart with the default settings, ${cause}`);
   const context = { ...setup.context, defaultsProblem: problem };
   if (!hasExited || getEffect('knobs', failure) !== 'crash') return { ...setup, context };
-  const crash: Obligation = {
+  const crash: Requirement = {
     name: 'the trial restart',
     level: 'default',
     reason: 'nothing-to-check',

@@ -16,7 +16,7 @@ export interface Comparison {
   readonly blind: readonly string[];
   /** The server errors of races that are no differences. It is absent if there are none. */
   readonly notes?: readonly string[];
-  /** The obligations that the comparison has not met, each of which makes a pass weak. */
+  /** The requirements that the comparison has not met, each of which makes a pass weak. */
   readonly unmet: readonly { readonly problem: string; readonly remedy: string }[];
 }
 

@@ -10,7 +10,7 @@ import { SerialModel } from './serial-model.ts';
 const countCalls: Observe = ({ calls }) => ({ n: calls.length });
 const NO_GAPS: Effects = { visible: new Set(), blind: [], possiblyBlind: [], rejected: [] };
 
-test('each gap is an unmet obligation with a remedy', () => {
+test('each gap is an unmet requirement with a remedy', () => {
   const subject = (
     name: string,
     status: 'untried' | 'unconfirmed' | 'inconclusive' | 'serial',

@@ -1,4 +1,4 @@
-/** Determines what a comparison has covered, and which of its obligations are unmet. */
+/** Determines what a comparison has covered, and which of its requirements are unmet. */
 import { joinList, plural } from '../../base/format.ts';
 import type { Result } from './comparator.ts';
 import type { Comparison, Difference, SubjectResult } from './comparison.ts';
@@ -69,13 +69,15 @@ export function isSignificant({ execution, match }: Result, { visible }: Effects
 }
 
 export function summarizeSubjects(
-  owed: readonly Subject[],
+  required: readonly Subject[],
   results: readonly Result[],
   differences: readonly Difference[],
 ): SubjectResult[] {
   const tried = results.map(({ execution }) => getSubject(execution.schedule));
   const byName = Map.groupBy(results, (_, i) => nameSubject(tried[i] as Subject));
-  const subjects = new Map([...owed, ...tried].map((each) => [nameSubject(each), each.toSorted()]));
+  const subjects = new Map(
+    [...required, ...tried].map((each) => [nameSubject(each), each.toSorted()]),
+  );
   return Array.from(subjects, ([name, actions]) => {
     const own = byName.get(name) ?? [];
     const compared = own.filter(({ match }) => match.kind !== 'inconclusive').length;

@@ -35,7 +35,7 @@ function labelNode(
   const nodeLinks = links.filter((link) => link.includes(node));
   const peers = new Set(nodeLinks.map(([a, b]) => (a === node ? b : a))).size;
   if (kind === 'partition') return peers > (nodeCount - 1) / 2 ? 'cut' : undefined;
-  // A plain run disturbs every link throughout, which would hide the state of every node.
+  // A default run disturbs every link throughout, which would hide the state of every node.
   const isEverywhere = links.length >= nodeCount * (nodeCount - 1);
   return peers > 0 && !isEverywhere ? kind : undefined;
 }

@@ -1,7 +1,7 @@
 /** Runs the seeds of each variant of `hermes fuzz`, shows their progress and prints the results. */
 import { given } from '../../base/given.ts';
 import { formatFault, formatSchedule } from '../../nemesis/fault-text.ts';
-import { describeKnobs, formatRun, formatRunLine } from '../../report/run-text.ts';
+import { describeServerSettings, formatRun, formatRunLine } from '../../report/run-text.ts';
 import { fuzzBatch } from '../../runner/fuzz-batch.ts';
 import type { FuzzRunOptions, FuzzResult } from '../../runner/fuzz-types.ts';
 import type { RunOutcome } from '../../runner/run/results/results.ts';
@@ -62,7 +62,7 @@ export async function printPlans(options: SessionOptions): Promise<Plan> {
     if (label !== '') options.print(label);
     const plan = makePlan(setup.request, seeds[0] as number, setup.context);
     for (const line of [headline(plan), ...describeUserCluster(plan)]) options.print(line);
-    if (plan.knobs !== undefined) options.print(`settings: ${describeKnobs(plan)}`);
+    if (plan.knobs !== undefined) options.print(`settings: ${describeServerSettings(plan)}`);
     const ofFlags = warnOfIgnoredWords(setup.request);
     for (const warning of [...listWarnings(plan, setup.context.subject), ...ofFlags])
       options.print(warningLine(warning));

@@ -179,7 +179,7 @@ export const PHASES = {
   observing: 'observing every key until its state has settled',
   writing: 'waiting until the cluster accepts a write',
   comparing: 'comparing the replicas',
-  touring: 'reading every key from each majority',
+  partitioning: 'reading every key from each majority',
   probing: 'waiting until the actions succeed again',
   done: 'done',
 } as const satisfies Record<Progress['phase'], string>;

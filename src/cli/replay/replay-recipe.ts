@@ -4,7 +4,7 @@ import { UserError } from '../../base/user-error.ts';
 import { worst } from '../../checkers/verdict.ts';
 import type { StoredRecipe } from '../../search/diagnosis/recipe-files.ts';
 import { repeatRecipe, type Repetition } from '../../search/replay/repeat-recipe.ts';
-import { translateKnobs } from '../../search/replay/translate-server-settings.ts';
+import { translateServerSettings } from '../../search/replay/translate-server-settings.ts';
 import type { Recipe } from '../../search/diagnosis/recipe.ts';
 import type { Knobs } from '../../runner/plan/plan-server-settings.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
@@ -83,8 +83,13 @@ export async function replayRecipe(
 }
 
 function adaptRecipe(recipe: Recipe, { context: { subject, build } }: TestSetup): Recipe {
-  const listKnobs = (version: string | undefined): Knobs => subject.target.knobs?.(version) ?? {};
-  return translateKnobs(recipe, listKnobs(recipe.plan.build?.version), listKnobs(build?.version));
+  const listServerSettings = (version: string | undefined): Knobs =>
+    subject.target.knobs?.(version) ?? {};
+  return translateServerSettings(
+    recipe,
+    listServerSettings(recipe.plan.build?.version),
+    listServerSettings(build?.version),
+  );
 }
 
 function listPlans(plan: Plan, against: string | undefined): Plan[] {

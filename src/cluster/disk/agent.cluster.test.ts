@@ -13,7 +13,7 @@ import { given } from '../../base/given.ts';
 import { type Random, random } from '../../base/random.ts';
 import { AGENT_ENTRY, connectDisk } from './agent-client.ts';
 import type { DiskFailures, DiskResult, PowerLoss } from '../../nemesis/disk-requests.ts';
-import type { Trap } from '../../nemesis/disk-steps.ts';
+import type { Breakpoint } from '../../nemesis/disk-operations.ts';
 import type { NodeDisk } from './node-disk.ts';
 
 const supported = process.getuid?.() === 0 && fs.existsSync('/dev/fuse');
@@ -179,14 +179,17 @@ describe.skipIf(!supported)(`a mounted disk${skipped}`, () => {
     disk.request({ op: 'cut', loss, seed: 1 });
   const fail = async (failures: DiskFailures): Promise<DiskResult['counters']> =>
     (await disk.request({ op: 'fail', failures })).counters;
-  const setTrap = async (trap?: Trap, wasKilled?: true): Promise<DiskResult['counters']> =>
-    (await disk.request({ op: 'trap', ...given({ trap, wasKilled }) })).counters;
-  const awaitTrap = async (timeoutMs = PATIENCE.timeout): Promise<string | undefined> =>
-    (await disk.request({ op: 'await-trap', timeoutMs })).detail;
+  const setBreakpoint = async (
+    breakpoint?: Breakpoint,
+    wasKilled?: true,
+  ): Promise<DiskResult['counters']> =>
+    (await disk.request({ op: 'breakpoint', ...given({ breakpoint, wasKilled }) })).counters;
+  const awaitBreakpoint = async (timeoutMs = PATIENCE.timeout): Promise<string | undefined> =>
+    (await disk.request({ op: 'await-breakpoint', timeoutMs })).detail;
   const kill = async (child: Child): Promise<void> => {
     child.kill('SIGKILL');
     await once(child, 'exit');
-    await setTrap(undefined, true);
+    await setBreakpoint(undefined, true);
   };
 
   beforeAll(async () => {
@@ -203,7 +206,7 @@ describe.skipIf(!supported)(`a mounted disk${skipped}`, () => {
   });
   afterEach(async () => {
     await fail({});
-    await setTrap();
+    await setBreakpoint();
     await disk.request({ op: 'flush' });
   });
   afterAll(() => disk.close());
@@ -351,21 +354,21 @@ print(os.stat('own/socket')[4:6], os.access('private', os.R_OK), len(set(os.list
     expect(['failed', 'unsynced', 'delayed'].map(read)).toEqual(['', '', 'data']);
   });
 
-  test('holds a step across signals until the trap is removed or the caller is killed', async () => {
+  test('holds an operation across signals until the breakpoint is removed or the caller is killed', async () => {
     const stall = async (name: string): Promise<Child> => {
-      await setTrap({ step: 'sync' });
+      await setBreakpoint({ step: 'sync' });
       // Python's own fsync would retry after EINTR.
       const child = namespace.python(`
 signal.signal(signal.SIGUSR1, lambda *_: None)
 fd = os.open('${name}', os.O_CREAT | os.O_WRONLY); os.write(fd, b'data'); print(ctypes.CDLL(None).fsync(fd))`);
-      expect(await awaitTrap()).toBe(`first sync of ${name}`);
+      expect(await awaitBreakpoint()).toBe(`first sync of ${name}`);
       child.kill('SIGUSR1');
       expect(read(name)).toBe('data');
       return child;
     };
     await kill(await stall('killed'));
     const released = output(await stall('released'));
-    await setTrap();
+    await setBreakpoint();
     expect(await released).toBe('0');
     await cut();
     expect(['killed', 'released'].map(read)).toEqual(['', 'data']);
@@ -389,14 +392,14 @@ os.ftruncate(fd, 1); os.unlink('${name}/log')`);
       'truncation of */log': ['log=ab'],
       'removal of */log': ['log=a'],
     };
-    await setTrap();
+    await setBreakpoint();
     expect(await output(program('run0'))).toBe('');
-    expect(Object.keys(await setTrap())).toEqual(['creation of *', ...Object.keys(steps)]);
+    expect(Object.keys(await setBreakpoint())).toEqual(['creation of *', ...Object.keys(steps)]);
     for (const [i, [step, files]] of Object.entries(steps).entries()) {
       const name = `run${i + 1}`;
-      await setTrap({ step });
+      await setBreakpoint({ step });
       const child = program(name);
-      expect(await awaitTrap()).toBe(step);
+      expect(await awaitBreakpoint()).toBe(step);
       await kill(child);
       const contents = fs
         .readdirSync(namespace.path(name))
@@ -405,23 +408,23 @@ os.ftruncate(fd, 1); os.unlink('${name}/log')`);
     }
   });
 
-  test('skips delayed steps and other files, and removes a trap that does not trip', async () => {
+  test('skips delayed operations and other files, and removes a breakpoint that does not trip', async () => {
     const syncAll = (): Child =>
       namespace.python(`
 for name in 'file1', 'file2', 'other':
     fd = os.open(name, os.O_CREAT | os.O_WRONLY | os.O_APPEND); os.write(fd, b'x'); os.fsync(fd)`);
-    const crash = async (trap: Trap): Promise<string | undefined> => {
-      await setTrap(trap);
+    const crash = async (breakpoint: Breakpoint): Promise<string | undefined> => {
+      await setBreakpoint(breakpoint);
       const child = syncAll();
-      const step = await awaitTrap();
+      const step = await awaitBreakpoint();
       await kill(child);
       return step;
     };
     const delaysMs = { 'first sync of file*': 1e9 };
     expect(await crash({ step: 'sync', delaysMs })).toBe('first sync of other');
     expect(await crash({ step: 'sync', sameFile: true })).toBe('first sync of other');
-    await setTrap({});
-    expect(await awaitTrap(1)).toBeUndefined();
+    await setBreakpoint({});
+    expect(await awaitBreakpoint(1)).toBeUndefined();
     expect(await output(syncAll())).toBe('');
   });
 
@@ -430,7 +433,7 @@ for name in 'file1', 'file2', 'other':
     await disk.request({ op: 'copy', files: ['victim'] });
     write('victim', 'second', { flush: true });
     await fail({ write: 'EIO', sync: 'EIO' });
-    await setTrap({});
+    await setBreakpoint({});
     await disk.request({ op: 'damage', damage: 'stale', files: ['victim'], seed: 1 });
     await cut();
     expect(read('victim')).toBe('first');

@@ -18,8 +18,8 @@ export async function serveDisk(opening: Promise<NodeDisk>): Promise<void> {
     },
     request: (request) => {
       const result = previous.then(async () => (await opening).request(request));
-      // A wait for a trap changes nothing, and a later request may be the one that ends it.
-      if (request.op !== 'await-trap') previous = result.catch(() => {});
+      // A wait for a breakpoint changes nothing, and a later request may be the one that ends it.
+      if (request.op !== 'await-breakpoint') previous = result.catch(() => {});
       return result;
     },
   });

@@ -34,8 +34,8 @@ export async function openDirectories(paths: readonly string[], mode: DiskMode):
     }
     if (mode === 'plain') throw new Error(`the disk request "${request.op}" needs a mounted disk`);
     const results = mounts.map((mount) => mount.request(request));
-    // Each directory has its own trap, and the first that trips stops the node.
-    if (request.op === 'await-trap') return Promise.race(results);
+    // Each directory has its own breakpoint, and the first that trips stops the node.
+    if (request.op === 'await-breakpoint') return Promise.race(results);
     return mergeResults(await Promise.all(results));
   };
   return { request, close };

@@ -71,7 +71,7 @@ grep '"f":"stop ' histories/latest/history.jsonl; tr -d '\\n' <result.json; echo
   return { results, faults: events.map(({ value }) => value) };
 }
 
-/** Most users' kernels have netem, so their plain run delays its links with tc instead of the link proxy. */
+/** Most users' kernels have netem, so their default run delays its links with tc instead of the link proxy. */
 export function testPlainRun(runtime: string, setup: GuestSetup): void {
   const directory = testDirectory();
   test.skipIf(!canRunGuest() || !setup.programs.every((program) => findTool(program)))(

@@ -23,7 +23,7 @@ import { scriptError } from './statement.ts';
 import { formatVariables } from './value.ts';
 import { Workspace } from './workspace.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
-import type { Obligation } from '../../runner/requirements/requirement.ts';
+import type { Requirement } from '../../runner/requirements/requirement.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { RunControls, RunExtension } from '../../runner/run/run-extension.ts';
 
@@ -126,7 +126,7 @@ export class SqlRun implements RunExtension {
   }
 
   /** No evidence can meet these. They apply to custom checkers too, which do not read the omissions in the header. */
-  listObligations(): Obligation[] {
+  listRequirements(): Requirement[] {
     return (this.#script.supplement?.omissions ?? []).map((omission) => ({
       ...omission,
       name: omission.problem,

@@ -17,7 +17,12 @@ import type { TestRun } from '../test-file/test-run.ts';
 import { hasOwnChecks } from '../test-file/test-workload.ts';
 import type { Test } from '../test-file/test.ts';
 import { REAL_CLOCK } from './clock.ts';
-import { isCompared, meansDiskSteps, planComparison, selectComparison } from './plan-comparison.ts';
+import {
+  isCompared,
+  meansDiskOperations,
+  planComparison,
+  selectComparison,
+} from './plan-comparison.ts';
 import { planReplay } from './plan-replay.ts';
 import { listRelayed, planSteps, withoutStepsWord } from './plan-steps.ts';
 import type { RelayRun } from './relay-run.ts';
@@ -41,7 +46,7 @@ export function withSteps(base: TestExtension): Extension {
     planFaults(request, planning) {
       const isOwnWord =
         listRelayed(planning.context).length > 0 ||
-        (isCompared(base.test, request) && !meansDiskSteps(base.test, request));
+        (isCompared(base.test, request) && !meansDiskOperations(base.test, request));
       return base.planFaults(isOwnWord ? withoutStepsWord(request) : request, planning);
     },
     amendPlan(plan, request, context) {

@@ -16,8 +16,8 @@ export function isCompared(test: Test, { checkers = [] }: PlanRequest): boolean 
   return test.observe !== undefined && !hasOwnChecks(test) && checkers.length === 0;
 }
 
-/** For a database, `--nemesis steps` crashes the nodes at their disk steps. */
-export function meansDiskSteps(
+/** For a database, `--nemesis steps` crashes the nodes at their disk operations. */
+export function meansDiskOperations(
   { target }: Test,
   { system, protocol, cluster }: PlanRequest,
 ): boolean {
@@ -27,7 +27,7 @@ export function meansDiskSteps(
 export function planComparison(plan: Plan, request: PlanRequest, test: Test): Plan {
   if (!isCompared(test, request)) return plan;
   const { nemesis, timeLimitS = DEFAULT_BUDGET_S, skipsOpening, caseShard } = request;
-  const isAlone = nemesis?.join() === 'steps' && !meansDiskSteps(test, request);
+  const isAlone = nemesis?.join() === 'steps' && !meansDiskOperations(test, request);
   // The load of a library shows nothing without a fault or an assertion, unless the user has asked for one.
   const isRequested = [request.ops, request.timeLimitS, request.checkers?.[0]].some(Boolean);
   const isChecked = hasOwnChecks(test) || hasOwnAssertions(test);

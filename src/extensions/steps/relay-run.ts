@@ -10,7 +10,7 @@ import type { Injector, Roles, RunControls, RunExtension } from '../../runner/ru
 import type { TestRun } from '../test-file/test-run.ts';
 import type { DirectContext } from './experiments/direct-attempt.ts';
 import type { Permission } from './experiments/catalog.ts';
-import { oweRelay } from './relay/bypass.ts';
+import { requireRelay } from './relay/bypass.ts';
 import { Link, type Route } from './relay/link.ts';
 import { RelayOutages } from './relay/outages.ts';
 import type { Relay, RelayFactory, RelayOptions } from './relay/relay.ts';
@@ -18,8 +18,8 @@ import { Services } from './services.ts';
 import { Tracer } from './tracer.ts';
 import { REAL_CLOCK } from './clock.ts';
 import type { AttemptContext } from './experiments/attempt.ts';
-import { listOwedServices, listStepObligations, nameGroup } from './step-requirements.ts';
-import type { Obligation } from '../../runner/requirements/requirement.ts';
+import { listRequiredServices, listStepRequirements, nameGroup } from './step-requirements.ts';
+import type { Requirement } from '../../runner/requirements/requirement.ts';
 
 export type StepsPlan = NonNullable<Plan['steps']>;
 
@@ -123,14 +123,14 @@ export class RelayRun implements RunExtension {
     this.tracer.takeOperation(event);
   }
 
-  listObligations(): Obligation[] {
+  listRequirements(): Requirement[] {
     const remedy = this.obstacle && `no experiment could run, because ${this.obstacle}`;
-    const owed = listStepObligations(this.#plan, [...this.#connected]).map((each) => ({
+    const required = listStepRequirements(this.#plan, [...this.#connected]).map((each) => ({
       ...each,
       ...given({ remedy }),
     }));
     const bypasses = this.#relay.listBypasses?.() ?? [];
-    return owed.length === 0 ? [] : [...bypasses.map(oweRelay), ...owed];
+    return required.length === 0 ? [] : [...bypasses.map(requireRelay), ...required];
   }
 
   async close(): Promise<string[]> {
@@ -138,8 +138,8 @@ export class RelayRun implements RunExtension {
     return [];
   }
 
-  get owedServices(): string[] {
-    return listOwedServices(this.#plan, [...this.#connected]);
+  get requiredServices(): string[] {
+    return listRequiredServices(this.#plan, [...this.#connected]);
   }
 
   get hasWorkers(): boolean {

@@ -1,7 +1,7 @@
-/** Lists what the experiments of a run owe, and what they have shown. It is pure. */
+/** Lists what the experiments of a run must show, and what they have shown. It is pure. */
 import { joinList, plural } from '../../base/format.ts';
 import { nameStem } from '../../cluster/roles/evidence.ts';
-import type { Evidence, Obligation } from '../../runner/requirements/requirement.ts';
+import type { Evidence, Requirement } from '../../runner/requirements/requirement.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 
 /** What the experiments have reached. The names are those of single instances. */
@@ -33,7 +33,7 @@ export function nameGroup(service: string): string {
 type StepsOfPlan = Pick<Plan, 'steps' | 'services' | 'operations'>;
 
 /** `connected` lists the dependencies that the application has connected to, some of which hermes did not start. */
-export function listOwedServices(
+export function listRequiredServices(
   { steps, services }: StepsOfPlan,
   connected: readonly string[],
 ): string[] {
@@ -41,11 +41,14 @@ export function listOwedServices(
   return all.filter((name) => !services?.spared.includes(name));
 }
 
-export function listStepObligations(plan: StepsOfPlan, connected: readonly string[]): Obligation[] {
+export function listStepRequirements(
+  plan: StepsOfPlan,
+  connected: readonly string[],
+): Requirement[] {
   const { steps, services, operations } = plan;
   // Neither the random runs of a hunt nor a replay is meant to cover the steps.
   if (steps === undefined || steps.budgetMs === 0 || steps.schedule || operations) return [];
-  const groups = new Set(listOwedServices(plan, connected).map(nameGroup));
+  const groups = new Set(listRequiredServices(plan, connected).map(nameGroup));
   const remedy = services?.processes
     ? 'hermes relays only the connections without TLS whose addresses "env" names; list a service that no action uses in "spare"'
     : 'hermes relays only the TCP connections without TLS between services; list one that no action uses in "spare"';

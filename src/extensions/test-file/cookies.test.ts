@@ -28,8 +28,8 @@ test.each([
   [['', 'PHPSESSID=x'], 0],
   [['shop=x; csrf=1', 'shop=x; csrf=2'], 1],
   [['a=1; b=1', 'a=1; b=2', 'a=2; b=1'], 0],
-])('the cookies %j on one key leave %i obligations', (headers, count) => {
+])('the cookies %j on one key leave %i requirements', (headers, count) => {
   const session = new SharedSession();
   for (const header of headers) session.take(1, header);
-  expect(session.listObligations()).toHaveLength(count);
+  expect(session.listRequirements()).toHaveLength(count);
 });

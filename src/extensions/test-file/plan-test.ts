@@ -146,9 +146,9 @@ function planOwnFaults(
       ),
   });
   if (planned === undefined) return undefined;
-  const { owed, ...schedule } = planned;
+  const { required, ...schedule } = planned;
   const kinds = [...new Set(schedule.faults.map(({ kind }) => kind))];
-  return { schedule, owed, words: kinds.length === 0 ? ['none'] : kinds };
+  return { schedule, required, words: kinds.length === 0 ? ['none'] : kinds };
 }
 
 /** Lets the clients race without faults first, as they do before a test's own faults. */
@@ -158,13 +158,13 @@ function delayUsualFaults(request: PlanRequest, planning: FaultPlanning): DrawnF
     return planNemesis(request, planning);
   const delayS = openingMs(measureLoadMs(request)) / 1000;
   const timeLimitS = request.timeLimitS && request.timeLimitS - delayS;
-  const { words, schedule, owed } = planNemesis({ ...request, timeLimitS }, planning);
+  const { words, schedule, required } = planNemesis({ ...request, timeLimitS }, planning);
   const isApplication = planning.context.services !== undefined;
   const faults = awaitRecoveries(schedule.faults, isApplication).map((fault) => ({
     ...fault,
     atNs: fault.atNs + Math.round(delayS * 1e9),
   }));
-  return { words, owed, schedule: { ...schedule, faults } };
+  return { words, required, schedule: { ...schedule, faults } };
 }
 
 function measureLoadMs({ timeLimitS, ops, rate }: PlanRequest): number | undefined {

@@ -7,14 +7,14 @@ import { given } from '../../base/given.ts';
 import { waitUntil } from '../../base/timers.ts';
 import type { ActionRecovery } from '../../checkers/assertions/observations.ts';
 import type { HistoryEvent } from '../../history/event.ts';
-import type { Evidence, Obligation } from '../../runner/requirements/requirement.ts';
+import type { Evidence, Requirement } from '../../runner/requirements/requirement.ts';
 import type { RunControls } from '../../runner/run/run-extension.ts';
 import { RecoveryLoad } from './recovery-load.ts';
 import type { Deadline, RecoveryProbe } from './recovery-probe.ts';
 import type { ServiceMonitor } from './service-monitor.ts';
 import type { TestMonitor } from './test-monitor.ts';
 
-export const RECOVERY: Obligation = {
+export const RECOVERY: Requirement = {
   name: 'recovery',
   level: 'requested',
   reason: 'not-recovered',
@@ -22,7 +22,7 @@ export const RECOVERY: Obligation = {
   remedy: 'let the run finish',
 };
 
-export const EARLIER_RECOVERY: Obligation = {
+export const EARLIER_RECOVERY: Requirement = {
   name: 'recovery between faults',
   level: 'default',
   reason: 'not-recovered',
@@ -31,7 +31,7 @@ export const EARLIER_RECOVERY: Obligation = {
 };
 
 /** An instance that did not serve before the faults may be a standby, but it may also have been slow to start, or broken. */
-export const ALL_INSTANCES: Obligation = {
+export const ALL_INSTANCES: Requirement = {
   name: 'recovery of every instance',
   level: 'default',
   reason: 'not-recovered',

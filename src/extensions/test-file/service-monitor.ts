@@ -10,7 +10,7 @@ import type { Exit, ExitEvent } from '../../cluster/exits/assess-exit.ts';
 import type { SystemEvent } from '../../cluster/system.ts';
 import type { Fault, FaultReport } from '../../nemesis/fault.ts';
 import { ON_SCHEDULE } from '../../nemesis/timing.ts';
-import type { Evidence, Obligation } from '../../runner/requirements/requirement.ts';
+import type { Evidence, Requirement } from '../../runner/requirements/requirement.ts';
 import type { Injector } from '../../runner/run/run-extension.ts';
 import { describeDisturbance, type Disturbances, EXIT_GRACE_MS } from './disturbances.ts';
 
@@ -40,7 +40,7 @@ const WORKER_START_MS = 3000;
 const RESTART = { text: 'a restart', isDelay: false } as const;
 const RESTART_POLLING = { intervalMs: 500, maxIntervalMs: 2000 };
 
-export function oweUptime(service: NodeName): Obligation {
+export function requireUptime(service: NodeName): Requirement {
   return {
     name: `uptime of ${service}`,
     level: 'requested',
@@ -75,7 +75,7 @@ export class ServiceMonitor implements Injector {
 
   get evidence(): Evidence[] {
     return Array.from(this.#options.ports.keys(), (service) => ({
-      name: oweUptime(service).name,
+      name: requireUptime(service).name,
       isMet: !this.#down.has(service),
     }));
   }

@@ -3,7 +3,7 @@
  * ASP.NET do, it hides their races. An application can give that cookie any name. It is pure.
  */
 import { joinList } from '../../base/format.ts';
-import type { Obligation } from '../../runner/requirements/requirement.ts';
+import type { Requirement } from '../../runner/requirements/requirement.ts';
 
 /** The tables that the held call of a race has changed, and those of them that another call of its action used meanwhile. */
 export interface Interleaving {
@@ -34,7 +34,7 @@ export class SharedSession {
     for (const table of interleaved) this.#interleaved.add(`${action} ${table}`);
   }
 
-  listObligations(): Obligation[] {
+  listRequirements(): Requirement[] {
     const shared = this.#shared ?? [];
     const haveInterleaved = this.#data.size > 0 && this.#interleaved.size === this.#data.size;
     if (shared.length === 0 || haveInterleaved) return [];

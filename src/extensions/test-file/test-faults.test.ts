@@ -33,7 +33,7 @@ function planSchedule(faults: Test['faults'], overrides: Partial<TestFaultOption
       durationMs: undefined,
       intervalMs: undefined,
       random: random(1),
-      draw: () => ({ schedule: { faults: [], skipped: [] }, owed: [] }),
+      draw: () => ({ schedule: { faults: [], skipped: [] }, required: [] }),
       ...overrides,
     },
   );
@@ -166,11 +166,11 @@ test('the listed faults run in turn, and a pattern reaches each of its services'
   expect(() => plan([pause('wroker*')])).toThrow("pause('wroker*')");
 });
 
-test('a listed fault is owed although the time limit leaves it out, for each service that it names', () => {
+test('a listed fault is required although the time limit leaves it out, for each service that it names', () => {
   const faults = [pause('api', '10s'), kill('api', '1s'), kill('db*', '1s')];
   const schedule = planSchedule(faults, { durationMs: 10_000 });
   expect(schedule?.faults.map(({ kind }) => kind)).toEqual(['pause']);
-  expect(schedule?.owed).toEqual([
+  expect(schedule?.required).toEqual([
     { kind: 'pause', origin: 'named' },
     { kind: 'kill', nodes: ['api'], origin: 'named' },
     { kind: 'kill', nodes: ['db1', 'db2'], origin: 'named' },

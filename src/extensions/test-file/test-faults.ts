@@ -21,7 +21,7 @@ import { listApplicationSteps, OUTAGE_MS, type Step } from './application-faults
 import { requireDuration } from './define-test.ts';
 import { hasOwnChecks } from './test-workload.ts';
 import type { BuiltInFault, Test } from './test.ts';
-import { type OwedFault, oweKinds } from '../../runner/requirements/required-faults.ts';
+import { type RequiredFault, requireKinds } from '../../runner/requirements/required-faults.ts';
 import type { DrawnFaults } from '../../runner/plan/plan-context.ts';
 
 export interface TestFaultOptions {
@@ -57,7 +57,7 @@ const BUILDER_KINDS = ['pause', 'kill', 'restart', 'partition'];
 export function planTestFaults(
   test: Test,
   options: TestFaultOptions,
-): (Schedule & Pick<DrawnFaults, 'owed'>) | undefined {
+): (Schedule & Pick<DrawnFaults, 'required'>) | undefined {
   const { faults } = test;
   const { services, capabilities, durationMs, mayStretch } = options;
   if (faults !== undefined) {
@@ -73,7 +73,7 @@ export function planTestFaults(
     return {
       faults: toSequence(limited, firstTurn, options),
       skipped: [],
-      owed: oweListed(faults, options),
+      required: requireListed(faults, options),
     };
   }
   if (services === undefined) return undefined;
@@ -98,7 +98,9 @@ export function planTestFaults(
   const steps = isCut ? selectSteps(all, outagesMs, options.random.split('selection')) : all;
   return {
     faults: toSequence(steps, firstTurn, options),
-    owed: oweDefaults(listAll(0).filter((step) => isSupported(step) && !isLongOutage(step))),
+    required: requireDefaults(
+      listAll(0).filter((step) => isSupported(step) && !isLongOutage(step)),
+    ),
     skipped: Array.from(unsupported, (kind) => ({ kind, reason: String(capabilities[kind]) })),
   };
 }
@@ -116,13 +118,16 @@ function selectSteps(steps: readonly Step[], outagesMs: number, random: Random):
 }
 
 /** If a kind is listed for several services, it must take effect on each. */
-function oweListed(faults: NonNullable<Test['faults']>, options: TestFaultOptions): OwedFault[] {
+function requireListed(
+  faults: NonNullable<Test['faults']>,
+  options: TestFaultOptions,
+): RequiredFault[] {
   const { services, nodes, random } = options;
   const all = services === undefined ? nodes : listNodes(services);
   const aimed = faults.filter((entry) => typeof entry === 'object' && 'services' in entry);
-  return faults.flatMap((entry, i): readonly OwedFault[] => {
+  return faults.flatMap((entry, i): readonly RequiredFault[] => {
     if (typeof entry === 'string')
-      return options.draw(entry, random.split(`fault ${i}`).split('turn 0')).owed;
+      return options.draw(entry, random.split(`fault ${i}`).split('turn 0')).required;
     if ('start' in entry) return [{ kind: entry.name, origin: 'named' }];
     const { kind, services: pattern } = entry;
     const hasOthers = aimed.some((other) => other.kind === kind && other.services !== pattern);
@@ -132,16 +137,18 @@ function oweListed(faults: NonNullable<Test['faults']>, options: TestFaultOption
 }
 
 /** The default schedule restarts each service only once, so no other restart can replace that one. */
-function oweDefaults(steps: readonly Step[]): OwedFault[] {
+function requireDefaults(steps: readonly Step[]): RequiredFault[] {
   const isRestart = ({ kind }: Step): boolean => kind === 'restart';
   return [
-    ...oweKinds(
+    ...requireKinds(
       steps.filter((step) => !isRestart(step)),
       'default',
     ),
-    ...steps
-      .filter(isRestart)
-      .map(({ kind, nodes }): OwedFault => ({ kind, nodes: [nodes].flat(), origin: 'default' })),
+    ...steps.filter(isRestart).map(({ kind, nodes }): RequiredFault => ({
+      kind,
+      nodes: [nodes].flat(),
+      origin: 'default',
+    })),
   ];
 }
 

@@ -40,7 +40,7 @@ import { retry } from '../../base/timers.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Injector, Roles, RunControls, RunExtension } from '../../runner/run/run-extension.ts';
 import { raceAbort } from '../../base/aborted.ts';
-import type { Evidence, Obligation } from '../../runner/requirements/requirement.ts';
+import type { Evidence, Requirement } from '../../runner/requirements/requirement.ts';
 import { logTails } from '../../runner/run/logs/run-logs.ts';
 import { describeDisturbance, Disturbances } from './disturbances.ts';
 import { LateUpdates } from './late-updates.ts';
@@ -48,7 +48,7 @@ import { OutageCheck } from './outage-check.ts';
 import { withWriters } from './persistence.ts';
 import { ALL_INSTANCES, EARLIER_RECOVERY, RECOVERY, RecoveryCheck } from './recovery.ts';
 import { RecoveryProbe } from './recovery-probe.ts';
-import { oweUptime, reportOmission, ServiceMonitor } from './service-monitor.ts';
+import { requireUptime, reportOmission, ServiceMonitor } from './service-monitor.ts';
 import { listPorts } from './service-ports.ts';
 import { getDeclaredSettleMs, getSettleMs } from './settling.ts';
 
@@ -315,13 +315,13 @@ export class TestRun implements RunExtension {
     if (this.#run !== undefined) this.services.close();
   }
 
-  listObligations(): Obligation[] {
+  listRequirements(): Requirement[] {
     return [
       RECOVERY,
       EARLIER_RECOVERY,
       ALL_INSTANCES,
-      ...this.clients.sharedSession.listObligations(),
-      ...Array.from(listPorts(this.#options, this.clients).keys(), oweUptime),
+      ...this.clients.sharedSession.listRequirements(),
+      ...Array.from(listPorts(this.#options, this.clients).keys(), requireUptime),
     ];
   }
 

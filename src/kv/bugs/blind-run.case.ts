@@ -79,7 +79,7 @@ export async function planBlind(
   const bugs = listBlindBugs();
   const index = bugs.findIndex((each) => each.protocol === protocol && each.bug === bug);
   const correct = makePlan(setup.request, index < 0 ? seed : seed * 1000 + index, setup.context);
-  // The options of a core bug select an algorithm. The others only make snapshots frequent, which the knobs must do.
+  // The options of a core bug select an algorithm. The others only make snapshots frequent, which the server settings must do.
   const isCore = bug !== undefined && bugs[index]?.group === 'core';
   const needed = isCore ? setup.context.subject.findBug?.(bug).options : {};
   const options = { ...correct.options, ...needed };

@@ -8,7 +8,7 @@ import { type BlindBug, listBlindBugs, LOG_BASED, runBlind } from './blind-run.c
 
 const SIM = { runtime: 'sim' };
 
-test('a plain run hands the majority over, and finds a node that acknowledges before its disk write', async () => {
+test('a default run hands the majority over, and finds a node that acknowledges before its disk write', async () => {
   const correct = await runBlind({ protocol: 'raft' }, 1, SIM);
   expect(correct.valid).toBe(true);
   expect(correct.handovers).toBeGreaterThan(5);
@@ -19,7 +19,7 @@ test('a plain run hands the majority over, and finds a node that acknowledges be
   expect(seed).toBeLessThanOrEqual(4);
 });
 
-test.each(PROTOCOL_NAMES)('a plain run of %s passes', { timeout: 300_000 }, async (protocol) => {
+test.each(PROTOCOL_NAMES)('a default run of %s passes', { timeout: 300_000 }, async (protocol) => {
   for (let seed = 1; seed <= cases(5, 1); seed++) {
     const { problem, handovers } = await runBlind({ protocol }, seed, SIM);
     expect(problem).toBeUndefined();
@@ -28,7 +28,7 @@ test.each(PROTOCOL_NAMES)('a plain run of %s passes', { timeout: 300_000 }, asyn
 });
 
 /** The bounds are below the measured rates by the noise of this sample. */
-test('a plain run finds most injectable bugs', { timeout: 1_800_000 }, async () => {
+test('a default run finds most injectable bugs', { timeout: 1_800_000 }, async () => {
   const runs: (BlindBug & { isFound: boolean })[] = [];
   for (const bug of listBlindBugs().filter(({ group }) => group === 'core'))
     // The rate of the 23 bugs of log-based protocols varies by about eight points between seeds, so CI also uses two.
@@ -40,7 +40,7 @@ test('a plain run finds most injectable bugs', { timeout: 1_800_000 }, async () 
 });
 
 test.each(selectVariants(listBlindBugs().filter(({ group }) => group === 'members-and-snapshots')))(
-  'a plain run finds $bug in enough of its seeds',
+  'a default run finds $bug in enough of its seeds',
   { timeout: 300_000 },
   async (bug) => {
     // Only about half of the seeds expose this bug, so it takes more of them to tell that rate from a halved one.
@@ -53,7 +53,7 @@ test.each(selectVariants(listBlindBugs().filter(({ group }) => group === 'member
   },
 );
 
-/** The plan is a part of a plain run. It is stored, so that the test does not depend on how schedules are drawn. */
+/** The plan is a part of a default run. It is stored, so that the test does not depend on how schedules are drawn. */
 test('changes of membership and restarts expose snapshot-omits-members', async () => {
   const text = readFileSync(new URL('snapshot-omits-members.plan.json', import.meta.url), 'utf8');
   const plan = migratePlan(JSON.parse(text));

@@ -85,7 +85,7 @@ export function simulatedRequest({ name, sim, needsMoves }: BugInfo): PlanReques
     concurrency: '10',
     ops: 400,
     ...needs,
-    // A knob such as frequent snapshots may replace the code that has the bug.
+    // A server setting such as frequent snapshots may replace the code that has the bug.
     knobs: false,
     nemesis: [nemesis],
     bugs: [name],

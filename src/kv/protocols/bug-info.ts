@@ -20,7 +20,7 @@ export interface BugInfo {
    * simulation cannot expose it.
    */
   readonly sim?: BugRequirements;
-  /** Set if the bug needs the moves of a plain run, which short runs with random faults hardly ever reproduce. */
+  /** Set if the bug needs the moves of a default run, which short runs with random faults hardly ever reproduce. */
   readonly needsMoves?: true;
   /** The protocol options without which the bug is unreachable, such as `{ o3: true }`. */
   readonly options?: Readonly<Record<string, boolean | number>>;

@@ -4,7 +4,7 @@ import { makePlan } from '../../runner/plan/make-plan.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import { simulatePlan } from './simulate-plan.ts';
 
-/** Counts the chunks of snapshots that leaders send in a plain run. */
+/** Counts the chunks of snapshots that leaders send in a default run. */
 async function countSnapshotChunks(flags: PlanRequest, seed = 1): Promise<number> {
   const { request, context } = await prepareTest({ runtime: 'sim', ...flags });
   let chunks = 0;

@@ -8,7 +8,7 @@ import type { SimulatedSeed } from './simulated-seed.ts';
 import {
   type BatchVerdict,
   findMissingFaults,
-  type OwedFault,
+  type RequiredFault,
   qualifyBatch,
 } from '../../runner/requirements/required-faults.ts';
 
@@ -94,7 +94,7 @@ export class SimulatedSums {
     // A later seed may have drawn other kinds than the retained ones.
     const others = effects
       .filter(({ kind }) => !listed.some((each) => each.kind === kind))
-      .map(({ kind }): OwedFault => ({ kind, origin: 'drawn' }));
+      .map(({ kind }): RequiredFault => ({ kind, origin: 'drawn' }));
     return qualifyBatch(
       this.valid,
       findMissingFaults(requireEffect ? [...listed, ...others] : [], effects),

@@ -6,7 +6,7 @@ import { given } from '../../base/given.ts';
 import type { Random } from '../../base/random.ts';
 import { insidePrograms } from '../begin.ts';
 import type { DiskFailures, DiskRequest, DiskResult } from '../disk-requests.ts';
-import { ANY_SYNC } from '../disk-steps.ts';
+import { ANY_SYNC } from '../disk-operations.ts';
 import { nodeSelection, onRandomNodes } from '../draw.ts';
 import type { ActiveFault, FaultCoordinator, FaultSite } from '../fault-site.ts';
 import type { FaultKindSpec, FaultShapeSpec } from '../kind.ts';
@@ -129,11 +129,11 @@ function* cutPowerBeforeSync(
 ): Work<void> {
   const send = (request: DiskRequest): Work<readonly DiskResult[]> =>
     all(active.nodes.map((node) => requireDisks(site).request(node, request)));
-  yield* send({ op: 'trap', trap: { step: ANY_SYNC } });
-  const results = yield* send({ op: 'await-trap', timeoutMs: SYNC_TIMEOUT_MS });
+  yield* send({ op: 'breakpoint', breakpoint: { step: ANY_SYNC } });
+  const results = yield* send({ op: 'await-breakpoint', timeoutMs: SYNC_TIMEOUT_MS });
   active.counters['syncsStalled'] = results.filter(({ detail }) => detail !== undefined).length;
   yield* cutPower(active, site, coordinator, active.fault.shape === 'torn' ? 'torn' : 'unsynced');
-  yield* send({ op: 'trap', wasKilled: true });
+  yield* send({ op: 'breakpoint', wasKilled: true });
 }
 
 function listFailures(shape: string, { onSync, onGrowth, delayMs = 100 }: Params): DiskFailures {

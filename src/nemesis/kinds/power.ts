@@ -23,11 +23,11 @@ export const power: FaultKindSpec = {
     const { shape, params } = active.fault;
     const dataLoss = params['torn'] === 1 ? 'torn' : 'unsynced';
     yield* cutPower(active, site, coordinator, shape === 'entries' ? 'entries' : dataLoss);
-    // The trap that has timed the fault must be gone before the node restarts.
+    // The breakpoint that has timed the fault must be gone before the node restarts.
     if (params['trapped'] === 1)
       yield* all(
         active.nodes.map((node) =>
-          requireDisks(site).request(node, { op: 'trap', wasKilled: true }),
+          requireDisks(site).request(node, { op: 'breakpoint', wasKilled: true }),
         ),
       );
   },

@@ -52,7 +52,7 @@ export interface EpisodeOptions {
 export interface ScriptOptions {
   /** The size of the largest value, if large values may be written. */
   readonly valueBytes: number | undefined;
-  /** Whether the nodes' disks are mounted, so that a crash can wait for a disk step. */
+  /** Whether the nodes' disks are mounted, so that a crash can wait for a disk operation. */
   readonly seesSteps: boolean;
   /** Whether only the lagging node may be disturbed, because the system tolerates faults on one node at a time. */
   readonly sparesOthers: boolean;

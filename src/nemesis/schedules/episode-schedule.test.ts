@@ -64,7 +64,7 @@ describe('the shapes', () => {
   });
 
   test.each(['classic', 'fitted', 'sweep'])(
-    'of bare kinds include kills of the leader and asynchronous membership changes, with %s',
+    'of kinds without a shape include kills of the leader and asynchronous membership changes, with %s',
     async (preset) => {
       const flags = { ...RAFT, nemesis: [preset, 'kill,member'], timeLimitS: 120 };
       const plans = await planSeeds(flags, undefined, {}, 100);

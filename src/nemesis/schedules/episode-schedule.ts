@@ -188,8 +188,8 @@ function drawEpisodes(
   const scriptedNs = scripted.flat().reduce((sum, { fault }) => sum + fault.forNs, 0);
   const rest = { ...plan, lengthNs: plan.lengthNs - scriptedNs };
   const episodes = fill(rest, options, drawEpisode, isIncomplete);
-  // Handovers have already had partitions and kills. The scripts then come first, while the knobs make snapshots frequent.
-  // A node with its data in memory needs a state transfer anyway, which a knob may make very slow.
+  // Handovers have already had partitions and kills. The scripts then come first, while the server settings make snapshots frequent.
+  // A node with its data in memory needs a state transfer anyway, which a server setting may make very slow.
   const areFirst = plan.fromNs > 0 && options.scripts?.sparesOthers !== true;
   return areFirst ? [...scripted, ...episodes] : [...episodes, ...scripted];
 }
@@ -248,7 +248,7 @@ function toActions(faults: readonly Fault[]): Action[] {
   return faults.map((fault, i) => ({ fault, name: fault.kind, isImmediate: i > 0 }));
 }
 
-/** The handovers have had the knobs, so most episodes get the defaults. */
+/** The handovers have had the server settings, so most episodes get the defaults. */
 function addInserted(
   episodes: Action[][],
   shapes: readonly Shape[],

@@ -25,8 +25,8 @@ function listScripts(plan: Plan, action?: string): Fault[][] {
   return [...Map.groupBy(faults, (fault) => findEpisode(fault)?.number).values()];
 }
 
-describe('a plain run', () => {
-  test('has each script once while the knobs are set, a restart, a disk error and a power loss', async () => {
+describe('a default run', () => {
+  test('has each script once while the server settings are set, a restart, a disk error and a power loss', async () => {
     for (const plan of await planSeeds(ETCD)) {
       const scripts = listScripts(plan);
       expect(scripts.map(([first]) => findEpisode(first!)?.action)).toEqual([

@@ -6,7 +6,7 @@ import { given } from '../../base/given.ts';
 import type { NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import { killsNodes } from '../constraints.ts';
-import { NEW_FILE } from '../disk-steps.ts';
+import { NEW_FILE } from '../disk-operations.ts';
 import { type Fault, type FaultKind, withHealing } from '../fault.ts';
 import type { Due, Trigger, Waits } from '../timing.ts';
 import { withMaintenance, withTrigger } from '../timing-access.ts';
@@ -50,7 +50,7 @@ const HEAD_START = 0.5;
 /** The second event follows the start of the node by one of these, because the length of a catch-up is unknown. */
 const DELAYS = [0.1, 0.2, 0.4];
 const TIMED_EVENTS = 3;
-/** Each crash comes this many disk steps later than the previous one, so that the node still lags after the early ones. */
+/** Each crash comes this many disk operations later than the previous one, so that the node still lags after the early ones. */
 const STEP_STRIDE = 3;
 const STEP_CRASHES = 5;
 /** The number of catch-ups with two lagging followers in each cycle of the variants. */
@@ -67,7 +67,7 @@ const STYLE = { lengths: [1], strength: 1 };
 /** The script decides when such a fault occurs, so it raises the load but does not wait for it. */
 const AT_ONCE: Trigger = { type: 'busy', timeoutNs: 0 };
 const LAG_BYTES = 4e6;
-/** This outlasts the wait for a disk step. */
+/** This outlasts the wait for a disk operation. */
 const CRASH_BYTES = 16e6;
 
 /** Returns the scripts for which the run has the faults, in the order in which it repeats them. */
@@ -119,7 +119,7 @@ export function listScripts(
     ({ name, error }) => drawFailedMaintenance(draw, name, error),
   );
   // With a time limit, the disk error comes first, because it is brief. Without one, the crashes do, because a crash at
-  // a disk step would have to wait for the follower of a catch-up.
+  // a disk operation would have to wait for the follower of a catch-up.
   return isLimited
     ? [...failures, ...catchUps, ...crashes, ...catchUps]
     : [...crashes, ...catchUps, ...failures];
@@ -161,7 +161,7 @@ function drawCatchUp(
   const [node, second] = followers as [NodeName, NodeName];
   const stops = select('kill', 'restart');
   const lags = select('kill', 'restart', 'partition');
-  // Only a restart shows the disk steps of a recovery. The one catch-up of a short run also provides its graceful restart.
+  // Only a restart shows the disk operations of a recovery. The one catch-up of a short run also provides its graceful restart.
   const causes =
     !isLimited && stops.includes('restart') ? select('restart') : event === 'step' ? stops : lags;
   const lag = drawOn(draw, node, causes, LAG);

@@ -92,7 +92,7 @@ export function listOpening(
   return [
     ...opening.filter(isRanked).sort((a, b) => rank(b) - rank(a)),
     ...shapes.filter(({ pauses }) => pauses),
-    // A fragile system may get only its opening, and no other fault shows that a new node can copy its data.
+    // A system that settles slowly may get only its opening, and no other fault shows that a new node can copy its data.
     ...shapes.filter(
       (each) => settleNs !== undefined && each.shape === 'join' && !opening.includes(each),
     ),

@@ -6,7 +6,7 @@ import type { Injection } from '../fault.ts';
 import type { DiskWritesWait, Timing } from '../timing.ts';
 import { type FaultKind, getSelector } from '../kinds.ts';
 import type { Selection } from '../selection.ts';
-import type { Move, Sides } from './handover-moves.ts';
+import type { HandoverSpec, Sides } from './handover-scripts.ts';
 
 export interface CompanionOptions {
   /** The nodes among which the majority moves. */
@@ -20,7 +20,7 @@ export interface CompanionOptions {
 /** One handover. */
 interface Turn extends Sides {
   readonly index: number;
-  readonly move: Move;
+  readonly spec: HandoverSpec;
   readonly forNs: number;
 }
 
@@ -31,8 +31,8 @@ const BRIEF_NS = 30e6;
 /** Syncs stall for this long before the crash that discards them, so that an early acknowledgement can reach a client. */
 const STALL_MS = 250;
 const STALLED_CRASH_NS = 350e6;
-/** The stall of the sync in which a move's crash occurs. It lasts several round trips, but less than an election. */
-const MOVE_STALL_MS = 120;
+/** The stall of the sync in which a handover's crash occurs. It lasts several round trips, but less than an election. */
+const CRASH_STALL_MS = 120;
 /** A kill follows the write by this time, in which the node can sync and respond, but not receive the next request. */
 const AFTER_WRITE_NS = 8e6;
 
@@ -70,12 +70,12 @@ export class Companions {
   }
 
   #chooseStop(turn: Turn): Untimed | undefined {
-    const { index, move, cutOff, forNs } = turn;
-    if (move.crashesAfter !== undefined) return this.#interrupt(turn, move.crashesAfter);
-    if (move.crashesShared) return brief('kill', 'one', nodeSelection([turn.shared]));
-    if (move.keepsRunning || move.updates === 'none') return undefined;
+    const { index, spec, cutOff, forNs } = turn;
+    if (spec.crashesAfter !== undefined) return this.#interrupt(turn, spec.crashesAfter);
+    if (spec.crashesShared) return brief('kill', 'one', nodeSelection([turn.shared]));
+    if (spec.keepsRunning || spec.updates === 'none') return undefined;
     // Only a handover that waits for several updates has time for a crash.
-    const isBusy = move.updates === 'many';
+    const isBusy = spec.updates === 'many';
     const { data, crashAll } = this.#options;
     // Only the connected majority returns from this crash, which interrupts the eviction of the others.
     if (data === 'memory' && crashAll !== undefined && index % 6 === 4) return this.#crashAll();
@@ -91,7 +91,7 @@ export class Companions {
     );
   }
 
-  /** Returns the crash of a move. If possible, the node also loses the write that it is about to sync. */
+  /** Returns the crash of a handover. If possible, the node also loses the write that it is about to sync. */
   #interrupt({ nextShared, forNs }: Turn, count: number): Untimed {
     const crash = {
       ...nodeSelection([nextShared]),
@@ -105,10 +105,10 @@ export class Companions {
         ...crash,
         kind: 'power',
         params: { trapped: 1 },
-        waits: [{ ...writes, stallMs: MOVE_STALL_MS }],
+        waits: [{ ...writes, stallMs: CRASH_STALL_MS }],
       };
     if (this.#options.crashAll === 'disk') {
-      const params = { delayMs: MOVE_STALL_MS };
+      const params = { delayMs: CRASH_STALL_MS };
       return { ...crash, kind: 'disk', shape: 'lose-unsynced', params, waits: [writes] };
     }
     return {

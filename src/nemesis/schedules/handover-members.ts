@@ -3,7 +3,7 @@ import type { NodeName } from '../../base/operation.ts';
 import { linkSelection, nodeSelection } from '../draw.ts';
 import type { Fault, Injection } from '../fault.ts';
 import type { Link } from '../selection.ts';
-import type { Move, Sides } from './handover-moves.ts';
+import type { HandoverSpec, Sides } from './handover-scripts.ts';
 
 /** A change whose `atNs` is relative to the start of its handover. */
 type Change = Omit<Injection, 'id' | 'forNs'> & Partial<Pick<Fault, 'forNs' | 'waits'>>;
@@ -13,9 +13,9 @@ const AFTER_CUT_NS = 1e6;
 /** Healing waits for the network in any case, so a longer time would only slow down the retry of refused requests. */
 const REQUESTS_NS = 1e9;
 
-/** Returns the changes that accompany a move. They stay in force until the network is healed. */
+/** Returns the changes that accompany a handover. They stay in force until the network is healed. */
 export function listChanges(
-  { changes }: Move,
+  { changes }: HandoverSpec,
   { cutOff, shared, nextShared }: Sides,
   replicas: readonly NodeName[],
 ): Change[] {

@@ -72,7 +72,7 @@ test('the coverage includes each possible sequence in every round, and leaves ha
   }
 });
 
-test('a move that swings back shares the same node again, and a crash hits the node that is shared next', () => {
+test('a handover that swings back shares the same node again, and a crash hits the node that is shared next', () => {
   let crashes = 0;
   for (const { options, faults, handovers } of drawSchedules()) {
     if (options.replicas.length % 2 === 0) continue;
@@ -98,7 +98,7 @@ test.each([
   [KINDS, { seesWrites: false }, 'observes disk writes only'],
   [KINDS, { data: undefined }, 'does not declare'],
   [['partition'], {}, 'kill is not among'],
-] as const)('with %j and %j, the crash of a move is "%s"', (kinds, more, expected) => {
+] as const)('with %j and %j, the crash of a handover is "%s"', (kinds, more, expected) => {
   const { options } = [...drawSchedules(1)][0]!;
   const durable = { data: 'disk', crashAll: 'kill', seesWrites: true, rounds: 1 } as const;
   const period = { fromNs: 0, toNs: 13e9 };

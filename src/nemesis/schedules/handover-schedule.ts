@@ -1,5 +1,5 @@
 /**
- * Builds the handovers of a plain run, which move the majority from one set of nodes to the next.
+ * Builds the handovers of a default run, which move the majority from one set of nodes to the next.
  *
  * Each handover cuts off the next minority in a ring of the nodes, and reconnects the previous one. Consecutive
  * majorities thus share as few nodes as possible. The shared node alone has the newest writes, so it usually becomes the
@@ -13,7 +13,7 @@ import {
   type CoverageGoal,
   type Fault,
   HANDOVER_SEQUENCE,
-  type MoveSequence,
+  type HandoverScript,
   type Schedule,
 } from '../fault.ts';
 import { type Due, ON_SCHEDULE, type Takeover } from '../timing.ts';
@@ -26,15 +26,15 @@ import {
   drawRound,
   hasChangedMembers,
   isBrief,
-  listMoves,
-  listPlainMoves,
+  listScriptedHandovers,
+  listPlainHandovers,
   listSequences,
   listSides,
-  type Move,
-  ROUND_MOVES,
+  type HandoverSpec,
+  ROUND_HANDOVERS,
   type Sides,
   startWithMemberChanges,
-} from './handover-moves.ts';
+} from './handover-scripts.ts';
 
 export interface HandoverOptions extends CompanionOptions {
   /** The kinds that accompany the handovers. */
@@ -48,13 +48,13 @@ export interface HandoverOptions extends CompanionOptions {
   readonly delaysLinks: boolean;
   /** Whether the quorum follows the membership, so that a majority would lose it in the next handover. */
   readonly dynamicQuorum?: boolean;
-  /** Whether the membership changes during moves. */
+  /** Whether the membership changes during scripted handovers. */
   readonly changesMembers?: boolean;
   /** Whether hermes chooses when the clients read and when they update. */
   readonly steersLoad?: boolean;
   /** Whether hermes can observe a node's writes without mounting its disk. */
   readonly seesWrites?: boolean;
-  /** If set, the handovers end by coverage, which includes each sequence of moves this many times. */
+  /** If set, the handovers end by coverage, which includes each handover script this many times. */
   readonly rounds?: number | undefined;
   /** The operations that the handovers may spend, if the user has limited them. */
   readonly ops?: number | undefined;
@@ -84,14 +84,14 @@ const LEAD_NS = 300e6;
 const OPENING_SHARE = 0.2;
 /** A busy handover waits for up to this many updates, but for at most one failover. The next one then interrupts a burst. */
 const MAX_UPDATES = 100;
-/** The limit of a brief move, in failovers. It leaves time for a second round of an election. */
+/** The limit of a brief handover, in failovers. It leaves time for a second round of an election. */
 const BRIEF_FAILOVERS = 2;
-/** A brief move also waits for the restarts of earlier crashes, for up to this long. */
+/** A brief handover also waits for the restarts of earlier crashes, for up to this long. */
 const RESTART_NS = 10e9;
 /** The time that a membership change gets to commit, and that a restarted node gets to win an election, in failovers. */
 const COMMIT_FAILOVERS = 0.4;
 const REELECTION_FAILOVERS = 1.5;
-/** The coverage of a run: its updates, and its handovers if the system allows no moves. */
+/** The coverage of a run: its updates, and its handovers if the system allows no scripts. */
 const GOAL_UPDATES = 200;
 const GOAL_HANDOVERS = 6;
 /** A handover needs about this many operations, and this share of all operations are acknowledged updates. */
@@ -110,8 +110,8 @@ const MIN_LIMIT_NS = 60e9;
 const SPARE_HANDOVERS = 24;
 /** A run of many hours has longer handovers instead of more, so that its plan can be stored and printed. */
 const MAX_HANDOVERS = 30_000;
-/** These moves follow the goal if no opening precedes the handovers, because they add the most updates. */
-const BUSY_MOVES: readonly Move[] = Array(3).fill({ updates: 'many' });
+/** These handovers follow the goal if no opening precedes the handovers, because they add the most updates. */
+const BUSY_HANDOVERS: readonly HandoverSpec[] = Array(3).fill({ updates: 'many' });
 
 /** Returns the kinds that can accompany handovers. */
 export function listHandoverKinds(data: HandoverOptions['data']): FaultKind[] {
@@ -122,7 +122,7 @@ export function listHandoverKinds(data: HandoverOptions['data']): FaultKind[] {
 /** Returns the time in which the handovers are expected to attempt each of their sequences once. */
 export function expectRoundNs(options: HandoverOptions): number {
   const names = selectSequences(options).flatMap(({ name, obstacle }) => (obstacle ? [] : name));
-  return (GOAL_HANDOVERS + listMoves(names).length) * options.failoverNs;
+  return (GOAL_HANDOVERS + listScriptedHandovers(names).length) * options.failoverNs;
 }
 
 /** Returns how long a system may take to settle after a fault. */
@@ -184,7 +184,7 @@ export function buildHandoverSchedule(
 }
 
 /** A system that must copy its data or restore its quorum after each handover gets only complete ones. */
-function selectSequences(options: HandoverOptions): MoveSequence[] {
+function selectSequences(options: HandoverOptions): HandoverScript[] {
   if (options.data === 'memory' || options.dynamicQuorum) return [];
   const withholding = options.steersLoad ? undefined : 'this load cannot withhold its updates';
   const crash = findCrashObstacle(options);
@@ -204,7 +204,7 @@ function findCrashObstacle({ kinds, data, seesWrites }: HandoverOptions): string
 function drawHandovers(
   random: Random,
   companions: Companions,
-  sequences: readonly MoveSequence[],
+  sequences: readonly HandoverScript[],
   { fromNs, toNs }: Period,
   options: HandoverOptions,
 ): { handovers: Fault[]; coverage: CoverageGoal | undefined } {
@@ -220,40 +220,43 @@ function drawHandovers(
   const longIndex = shareNs > 2 * longNs ? 3 : required - 1;
   const opening = Math.max(required, longNs > 0 ? longIndex + 1 : 0);
   const source = random.split('moves');
-  const hasMoves = sequences.length > 0;
-  const requiredMoves = hasMoves ? drawRequiredMoves(source, sequences, options) : [];
-  const goal = hasMoves ? opening + requiredMoves.length : countPlainHandovers(options);
+  const hasScripts = sequences.length > 0;
+  const scripted = hasScripts ? drawRequiredHandovers(source, sequences, options) : [];
+  const goal = hasScripts ? opening + scripted.length : countPlainHandovers(options);
   const coverage = rounds === undefined ? undefined : planCoverage(goal, fromNs, endNs, options);
-  // Brief moves have no least duration, so more of them fit into the period.
-  const leastStepNs = hasMoves ? Math.round(minNs / 2) : minNs;
+  // Brief handovers have no least duration, so more of them fit into the period.
+  const leastStepNs = hasScripts ? Math.round(minNs / 2) : minNs;
   const stepNs = Math.max(leastStepNs, Math.ceil((endNs - fromNs) / MAX_HANDOVERS));
   const fitting = Math.ceil((endNs - fromNs) / stepNs);
   const length = Math.max(required, fitting, coverage === undefined ? 0 : goal + SPARE_HANDOVERS);
-  const moves = [...listPlainMoves(hasMoves ? opening : length), ...requiredMoves];
-  if (coverage !== undefined && !companions.kinds.includes('messages')) moves.push(...BUSY_MOVES);
-  while (moves.length < length) {
+  const specs = [...listPlainHandovers(hasScripts ? opening : length), ...scripted];
+  if (coverage !== undefined && !companions.kinds.includes('messages'))
+    specs.push(...BUSY_HANDOVERS);
+  while (specs.length < length) {
     const round = drawRound(source, sequences);
     // The spare handovers only add updates, which a membership change is too slow for.
-    moves.push(
-      ...listMoves(coverage === undefined ? startWithMemberChanges(round, sequences) : round),
+    specs.push(
+      ...listScriptedHandovers(
+        coverage === undefined ? startWithMemberChanges(round, sequences) : round,
+      ),
     );
   }
-  const sides = listSides(random.shuffle(replicas), moves);
-  const handovers = moves.slice(0, length).flatMap((move, i) => {
+  const sides = listSides(random.shuffle(replicas), specs);
+  const handovers = specs.slice(0, length).flatMap((spec, i) => {
     const cutOff = inOrder((sides[i] as Sides).cutOff, replicas);
     const others = [...replicas.filter((node) => !cutOff.includes(node)), ...bystanders];
     // A complete handover makes up for the brief ones after it, so that a fast system does not run out of handovers.
-    const briefs = moves.slice(i + 1, i + ROUND_MOVES).findIndex((next) => !isBrief(next));
+    const briefs = specs.slice(i + 1, i + ROUND_HANDOVERS).findIndex((next) => !isBrief(next));
     const leastNs = Math.max(minNs, (1 + briefs) * stepNs, i === longIndex ? longNs : 0);
-    const end = describeTakeover(random, move, leastNs, options);
+    const end = describeTakeover(random, spec, leastNs, options);
     const quorumNs = options.dynamicQuorum ? planSettleNs(failoverNs) : undefined;
     // After membership changes, it suffices that the original members are restored.
-    const timeoutNs = hasChangedMembers(moves[i - 1]) && !hasChangedMembers(move) ? 0 : quorumNs;
+    const timeoutNs = hasChangedMembers(specs[i - 1]) && !hasChangedMembers(spec) ? 0 : quorumNs;
     const usualNs = Math.min(
       Math.max(limitNs, Math.round(leastNs + failoverNs)),
       i < required ? shareNs : Infinity,
     );
-    const forNs = isBrief(move) ? limitNs + RESTART_NS : usualNs;
+    const forNs = isBrief(spec) ? limitNs + RESTART_NS : usualNs;
     const timing = {
       id: 0,
       atNs: fromNs + i * stepNs,
@@ -264,7 +267,7 @@ function drawHandovers(
       kind: 'partition',
       shape: 'majority',
     } as const;
-    const turn = { ...(sides[i] as Sides), index: i, move, cutOff, forNs };
+    const turn = { ...(sides[i] as Sides), index: i, spec, cutOff, forNs };
     // A deposed leader first appends the updates that it cannot replicate. Every other pause starts at once instead,
     // because a leader with a short lease has stepped down by then.
     const pauseNs = i % 2 === 0 ? Math.round(minNs / 4) : 0;
@@ -272,7 +275,7 @@ function drawHandovers(
       ...companions
         .draw(random, turn)
         .map((fault) => ({ ...fault, atNs: fault.kind === 'pause' ? pauseNs : 0 })),
-      ...listChanges(move, sides[i] as Sides, replicas),
+      ...listChanges(spec, sides[i] as Sides, replicas),
     ].map((fault): Fault => {
       const due: Due = { type: 'with', sequence: HANDOVER_SEQUENCE };
       return { ...ON_SCHEDULE, forNs, ...fault, ...timing, atNs: timing.atNs + fault.atNs, due };
@@ -289,7 +292,7 @@ function drawHandovers(
       waits:
         timeoutNs === undefined ? [] : [{ type: 'settled', timeoutNs, fallbackNs: end.holdNs }],
       end,
-      part: { type: 'handover', ...given({ floods: move.floods, completes: move.completes }) },
+      part: { type: 'handover', ...given({ floods: spec.floods, completes: spec.completes }) },
     };
     return [handover, ...accompanying];
   });
@@ -297,21 +300,23 @@ function drawHandovers(
 }
 
 /** In a run without episodes, the possible sequences are repeated in place of the others. */
-function drawRequiredMoves(
+function drawRequiredHandovers(
   random: Random,
-  sequences: readonly MoveSequence[],
+  sequences: readonly HandoverScript[],
   { rounds, hasEpisodes }: HandoverOptions,
-): Move[] {
+): HandoverSpec[] {
   const names = drawRound(random, sequences);
-  if (rounds === undefined) return listMoves(startWithMemberChanges(names, sequences));
-  const count = hasEpisodes ? 1 : Math.floor((rounds * ROUND_MOVES) / listMoves(names).length);
+  if (rounds === undefined) return listScriptedHandovers(startWithMemberChanges(names, sequences));
+  const count = hasEpisodes
+    ? 1
+    : Math.floor((rounds * ROUND_HANDOVERS) / listScriptedHandovers(names).length);
   for (let i = 1; i < count; i++) names.push(...drawRound(random, sequences));
-  return listMoves(addMemberChanges(names, sequences));
+  return listScriptedHandovers(addMemberChanges(names, sequences));
 }
 
 function describeTakeover(
   random: Random,
-  move: Move,
+  spec: HandoverSpec,
   leastNs: number,
   { failoverNs, data, awaitsRead }: HandoverOptions,
 ): Takeover {
@@ -319,8 +324,8 @@ function describeTakeover(
   return {
     type: 'takeover',
     // After a single update, the nodes that are cut off can have the longer logs.
-    updates: move.updates === 'none' ? 0 : 1,
-    ...(move.updates === 'many' && {
+    updates: spec.updates === 'none' ? 0 : 1,
+    ...(spec.updates === 'many' && {
       updates: random.between(2, MAX_UPDATES),
       updatesNs: failoverNs,
     }),
@@ -328,14 +333,14 @@ function describeTakeover(
     ...(data === 'memory' && { awaitsCopies: true }),
     minNs: leastNs,
     holdNs: toNs(HOLD_FAILOVERS),
-    ...(isBrief(move) && { minNs: 0, maxNs: toNs(BRIEF_FAILOVERS) }),
-    ...(move.changes && { minNs: toNs(COMMIT_FAILOVERS), maxNs: toNs(MAX_FAILOVERS) }),
+    ...(isBrief(spec) && { minNs: 0, maxNs: toNs(BRIEF_FAILOVERS) }),
+    ...(spec.changes && { minNs: toNs(COMMIT_FAILOVERS), maxNs: toNs(MAX_FAILOVERS) }),
     // The updates let the changes commit, and then move them from the log into a snapshot.
-    ...(move.changes === 'replace' && {
+    ...(spec.changes === 'replace' && {
       updates: MAX_UPDATES,
       updatesNs: toNs(COMMIT_FAILOVERS),
     }),
-    ...(move.crashesShared && { maxNs: toNs(REELECTION_FAILOVERS) }),
+    ...(spec.crashesShared && { maxNs: toNs(REELECTION_FAILOVERS) }),
   };
 }
 

@@ -1,4 +1,4 @@
-/** Divides the time of a run among its phases: the handovers, the episodes and the disk steps. */
+/** Divides the time of a run among its phases: the handovers, the episodes and the disk operations. */
 import type { Random } from '../../base/random.ts';
 import { REJOIN_NS } from '../constraints.ts';
 import type { Fault, FaultKind, Schedule } from '../fault.ts';
@@ -7,7 +7,7 @@ import type { EpisodeOptions } from './episode-options.ts';
 import { buildEpisodes } from './episode-schedule.ts';
 import { pickSwarm } from './episode-shapes.ts';
 import { buildHandoverSchedule, expectRoundNs, type HandoverOptions } from './handover-schedule.ts';
-import { buildStepSchedule, drawStepChain } from './step-schedule.ts';
+import { buildCrashSchedule, drawCrashSequence } from './crash-schedule.ts';
 
 /** A phase is absent if it has an obstacle. */
 export interface Phases {
@@ -28,7 +28,7 @@ export interface Phases {
         readonly isBrief: boolean;
       }
     | undefined;
-  /** The crashes that may occur at disk steps. */
+  /** The crashes that may occur at disk operations. */
   readonly steps?: readonly FaultChoice[] | undefined;
 }
 
@@ -50,7 +50,7 @@ const EPISODES_SHARE = 0.75;
 const MIN_EPISODE_FAILOVERS = 4;
 /** A kind that only episodes inject gets this many failovers, but the handovers keep half of the time. */
 const RESERVED_FAILOVERS = 2;
-/** The chains of crashes at disk steps in a run that also has episodes. */
+/** The sequences of crashes at disk operations in a run that also has episodes. */
 const STEP_CHAINS = 3;
 
 export function drawPhases(random: Random, phases: Phases): DrawnPhases {
@@ -61,7 +61,7 @@ export function drawPhases(random: Random, phases: Phases): DrawnPhases {
     const lengthNs = durationNs ?? Math.max(DEFAULT_SCHEDULE_NS * regionScale, leastNs);
     const later =
       episodes === undefined && steps !== undefined
-        ? buildStepSchedule(random.split('steps'), steps, durationNs, system)
+        ? buildCrashSchedule(random.split('steps'), steps, durationNs, system)
         : drawEpisodes(random, phases, 0, lengthNs, durationNs !== undefined);
     return { first: [], later };
   }
@@ -103,7 +103,7 @@ function drawEpisodes(
   const inserted =
     steps === undefined
       ? []
-      : Array.from({ length: STEP_CHAINS }, () => drawStepChain(source, steps, system));
+      : Array.from({ length: STEP_CHAINS }, () => drawCrashSequence(source, steps, system));
   const plan = { choices, required, inserted, fromNs, lengthNs, isLimited };
   return buildEpisodes(random.split('episodes'), plan, system);
 }

@@ -55,8 +55,8 @@ test('builds the series from a history alone', () => {
 });
 
 test('includes the final phases if they have faults', () => {
-  const toured = withFaults(['kill', 1000, 2000], ['partition', 3100, 3900]).history;
-  expect(runSeries(toured, samples)).toMatchObject({ loadEndNs: 3e9, endNs: 3.9e9 });
+  const partitioned = withFaults(['kill', 1000, 2000], ['partition', 3100, 3900]).history;
+  expect(runSeries(partitioned, samples)).toMatchObject({ loadEndNs: 3e9, endNs: 3.9e9 });
 });
 
 test('finds the period of cited operations, a crash and an outage, also after the load', () => {

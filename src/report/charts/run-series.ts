@@ -82,8 +82,8 @@ export function runSeries(
   const anomaly = findAnomalySpan(anomalies, history.events, samples);
   const loadEndNs = findLoadEnd(history, samples);
   const lastStart = history.nemesis.findLast(({ f }) => f.startsWith('start '));
-  const tourEndNs = (lastStart?.time ?? 0) > loadEndNs ? history.nemesis.at(-1)?.time : 0;
-  const endNs = Math.max(loadEndNs, tourEndNs ?? 0, anomaly?.toNs ?? 0);
+  const partitionsEndNs = (lastStart?.time ?? 0) > loadEndNs ? history.nemesis.at(-1)?.time : 0;
+  const endNs = Math.max(loadEndNs, partitionsEndNs ?? 0, anomaly?.toNs ?? 0);
   const responses = history.events.filter(
     ({ type, observed, time }) =>
       time < endNs && (type === 'ok' || (type === 'fail' && observed !== undefined)),

@@ -115,7 +115,7 @@ function describeCauses({ startedBy, endedBy }: FaultResult): string {
   return causes.filter(Boolean).join(' → ');
 }
 
-/** A fault of the final tour has no outage, because the tour measures none. */
+/** A final partition has no outage, because its phase measures none. */
 function formatAvailability({ gapMs, recoveryMs }: FaultResult): [string, string] {
   if (gapMs === null) return ['', ''];
   if (recoveryMs === null) return [duration(gapMs), 'not observed'];

@@ -11,15 +11,15 @@ import type { VerdictDocument } from '../../checkers/analyze/verdict-document.ts
 import { explainWeakness } from '../../checkers/weak.ts';
 import { modelLines } from '../transaction-text.ts';
 import { labelRows, type Line, withText } from '../text.ts';
-import { listMaintenanceLines, listStepLines } from '../disk-steps.ts';
+import { listMaintenanceLines, listCrashPointLines } from '../disk-operations.ts';
 import {
   leadersText,
   logRows,
   describeEpisodes,
   describePowerLoss,
-  describeFinalTour,
+  describeFinalPartitions,
   describeHandovers,
-  describeKnobs,
+  describeServerSettings,
   describeLeaderChanges,
   describeLongestFaults,
   describeOutage,
@@ -223,16 +223,16 @@ function runFacts(results: Results): Line[] {
       'steps',
       results.steps === undefined ? [] : describeCoverage(results.steps, results.valid !== false),
     ),
-    ...listStepLines(results.diskSteps, true),
+    ...listCrashPointLines(results.diskSteps, true),
     ...listMaintenanceLines(results),
     ['not tested', results.untested?.join(', ') || undefined],
     ['longest', describeLongestFaults(results)],
     ['handovers', describeHandovers(results)],
     ['episodes', describeEpisodes(results)],
-    ['majorities', describeFinalTour(results)],
+    ['majorities', describeFinalPartitions(results)],
     ['leader', describeLeaderChanges(results)],
     ...labelRows('services', listServiceFaults(results)),
-    ['settings', describeKnobs(results)],
+    ['settings', describeServerSettings(results)],
     ['upgrade', describeUpgrade(results)],
     ['detected', describeOnlineViolation(results)],
     ['deferred', describeDeferred(results)],

@@ -3,7 +3,7 @@ import { count, plural } from '../../base/format.ts';
 import type { Label } from '../../base/labels.ts';
 import { describeUntested } from '../../search/hunt/declarations.ts';
 import type { FeatureKind, HuntResult } from '../../search/hunt/hunt-result.ts';
-import { listStepLines } from '../disk-steps.ts';
+import { listCrashPointLines } from '../disk-operations.ts';
 import { listExitRows } from '../run-text.ts';
 import { describeRaces } from '../run-text.ts';
 import { labelRows, type Line, withText } from '../text.ts';
@@ -64,7 +64,7 @@ export function coverageLines(result: HuntResult, verbose: boolean): Line[] {
         : undefined,
     ],
     featureLine('', 'fault'),
-    ...listStepLines(result.coverage.diskSteps, verbose),
+    ...listCrashPointLines(result.coverage.diskSteps, verbose),
     ...(verbose ? [featureLine('triggered by', 'trigger')] : []),
     [
       'leaders',

@@ -157,7 +157,7 @@ export class HandoverLoad implements Pacer {
     this.#nextUpdateNs = 0;
     this.#burst.clear();
     this.#recent.clear();
-    // During a brief move, nothing may overwrite what the two sides disagree about.
+    // During a brief handover, nothing may overwrite what the two sides disagree about.
     if (random.chance(1, 2) || isBrief) for (const slot of this.#hotSlots) keys.renew(slot);
     const earlier = [4, 16].flatMap((count) =>
       random.shuffle(this.#written.slice(-count)).slice(0, 1),

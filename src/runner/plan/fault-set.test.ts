@@ -49,7 +49,7 @@ function createContext(
   };
 }
 
-test('unsupported default faults are listed, and only the partition is owed', () => {
+test('unsupported default faults are listed, and only the partition is required', () => {
   const { skipped, owedFaults = [] } = makePlan({}, 1, createContext());
   expect(skipped).toEqual(['partition', 'disconnect'].map((kind) => ({ kind, reason: REASON })));
   expect(findMissingFaults(owedFaults, toEffects('kill', ...ADDED))).toMatchObject([
@@ -94,8 +94,10 @@ test.each<[string, boolean, PlanRequest, PlanContext]>([
     {},
     createContext('netns', { unable: { partition: 'no' } }),
   ],
-])('with %s, runs and hunts owe partitions: %s', async (_, isOwed, request, context) => {
-  const expected = isOwed ? [{ kind: 'partition', origin: 'default', unsupported: REASON }] : [];
+])('with %s, runs and hunts require partitions: %s', async (_, isRequired, request, context) => {
+  const expected = isRequired
+    ? [{ kind: 'partition', origin: 'default', unsupported: REASON }]
+    : [];
   const { owedFaults = [] } = makePlan(request, 1, context);
   expect(owedFaults.filter(({ kind }) => kind === 'partition')).toEqual(expected);
   const setup = { request, context, extensions: [] } as Partial<TestSetup> as TestSetup;
@@ -115,7 +117,7 @@ test.each<[string, PlanRequest, PlanContext, object[]]>([
   ['remote hosts', {}, { ...withoutFuse, hosts: ['db1'] }, []],
   ['a running cluster', {}, createContext('cluster default', {}, NO_FUSE), []],
   ['a target that declines it', {}, createContext('process', { unable: { power: 'no' } }), []],
-])('with %s, a run owes these power losses', (_, request, context, expected) => {
+])('with %s, a run requires these power losses', (_, request, context, expected) => {
   const { owedFaults = [] } = makePlan(request, 1, context);
   expect(owedFaults.filter(({ kind }) => kind === 'power')).toEqual(
     expected.map((more) => ({ kind: 'power', origin: 'default', ...more })),
@@ -134,7 +136,7 @@ test.each([
   'all,-kill:all,-clock',
   'fitted,-pause',
   'kill,pause,-pause',
-])('--nemesis=%s neither plans nor owes what it leaves out', async (nemesis) => {
+])('--nemesis=%s neither plans nor requires what it leaves out', async (nemesis) => {
   const setup = await prepareTest({ runtime: 'sim', protocol: 'raft', nemesis: [nemesis] });
   const excluded = parseNemesis(setup.request.excludedFaults ?? []);
   const isExcluded = ({ kind, shape }: Fault): boolean =>

@@ -54,7 +54,7 @@ export function selectFaults(
     words === undefined && services?.kubernetes ? { ...choice, asked: false } : choice,
   );
   const skipped = words === undefined ? listUnsupportedDefaults(context, defaults) : [];
-  // The user's own nodes may not come back from a crash of all, and a user who has not named a bare kill expects none.
+  // The user's own nodes may not come back from a crash of all, and a user who has not named `kill` without a shape expects none.
   const mayCrashAll =
     ownsNodes(context) && named.some(({ kind, shapesNamed }) => kind === 'kill' && !shapesNamed);
   const mayAdd = ({ kind, shape }: Pick<Fault, 'kind' | 'shape'>): boolean =>

@@ -15,14 +15,19 @@ import { planClientCount, planClients, planPacing } from './plan-clients.ts';
 import { planFlags, planNodes, planOptions } from './plan-cluster.ts';
 import { findModeTarget, isLeaderOnly, type PlanContext } from './plan-context.ts';
 import { planFaults, planOutlast } from './plan-faults.ts';
-import { applyKnobs, formatKnob, isTemporary, planKnobs } from './plan-server-settings.ts';
+import {
+  applyServerSettings,
+  formatServerSetting,
+  isTemporary,
+  planServerSettings,
+} from './plan-server-settings.ts';
 import { planMinOps, planOps, planTimeLimit } from './plan-limits.ts';
 import { planBackgroundMaintenance } from './plan-maintenance.ts';
 import { requirePositive } from './plan-numbers.ts';
 import { planOutageLimits } from './plan-outages.ts';
 import { planFinalPhases, planInitialCheck } from './plan-phases.ts';
 import { type PlanRequest, withoutSecrets } from './plan-request.ts';
-import { addFinalTour } from './plan-final-partitions.ts';
+import { addFinalPartitions } from './plan-final-partitions.ts';
 import { checkNeeds, planMix, planStoreWide, planWorkload } from './plan-workload.ts';
 import { addWriteOnceKeys } from './plan-write-once.ts';
 import { isSimulated } from '../../base/deployment-facts.ts';
@@ -43,10 +48,10 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
   } = context;
   const bugs = planBugs(rawRequest.bugs ?? [], subject);
   const masked = withoutSecrets(rawRequest);
-  const knobs = planKnobs(masked, seed, context, bugs);
+  const serverSettings = planServerSettings(masked, seed, context, bugs);
   const request = extensions.reduce(
     (inner, each) => each.withDefaults?.(inner) ?? inner,
-    withBugDefaults({ ...masked, ...applyKnobs(knobs, masked) }, bugs),
+    withBugDefaults({ ...masked, ...applyServerSettings(serverSettings, masked) }, bugs),
   );
   const nodes =
     context.nodes ?? planNodes(request.nodes ?? defaultNodeCount(regions) ?? context.usualNodes);
@@ -57,7 +62,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
       (request.timeScale ?? 1) * regionTimeScale(regions),
   );
   const clients = planClientCount(request, context, nodes.length);
-  const temporaryKnobs = knobs.filter(isTemporary).map(formatKnob);
+  const temporaryKnobs = serverSettings.filter(isTemporary).map(formatServerSetting);
   const planning = { context, bugs, nodes, clients, temporaryKnobs, random: random(seed) };
   const nemesis = planFaults(request, planning);
   const { faults } = nemesis;
@@ -86,7 +91,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     bugs: bugs.map(({ name }) => name),
     system: context.system,
     ...given({ target, build, upgrade, args: request.args, client }),
-    ...(knobs.length > 0 && { knobs: knobs.map(formatKnob) }),
+    ...(serverSettings.length > 0 && { knobs: serverSettings.map(formatServerSetting) }),
     ...(faults.some(restoresDefaults) && { temporaryKnobs }),
     runtime: context.runtime,
     ...given({ hosts, flags: planFlags(request), services }),
@@ -113,7 +118,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     ...given({ sequences: nemesis.sequences, coverage: nemesis.coverage }),
     ...given({ omittedActions: nemesis.omittedActions, omittedPhases: nemesis.omittedPhases }),
     ...(maintenance.length > 0 && { maintenance }),
-    ...(nemesis.owed.length > 0 && { owedFaults: nemesis.owed }),
+    ...(nemesis.required.length > 0 && { owedFaults: nemesis.required }),
     ...(request.adaptive === true && faults.length > 0 && { adaptive: true }),
     skipped: nemesis.skipped,
     ...planSimulation(context, seed, nodes.length, nemesis.words),
@@ -126,7 +131,7 @@ export function makePlan(rawRequest: PlanRequest, seed: number, context: PlanCon
     (inner, each) => each.amendPlan?.(inner, request, context) ?? inner,
     plan,
   );
-  return Object.freeze(addFinalTour(addWriteOnceKeys(amended), nemesis.handovers, context));
+  return Object.freeze(addFinalPartitions(addWriteOnceKeys(amended), nemesis.handovers, context));
 }
 
 function planSimulation(

@@ -16,12 +16,12 @@ import {
 } from './plan-context.ts';
 import { explainNoPayloads } from './plan-payloads.ts';
 import type { PlanRequest } from './plan-request.ts';
-import { mayMix } from './plan-steps.ts';
+import { mayMix } from './plan-disk-crashes.ts';
 
 /** A larger value adds no boundary that several of these would not cross. */
 const MAX_BULK_VALUE_BYTES = 1_000_000;
 
-/** Returns the graceful restart, the disk error and the power loss of a plain run, unless the user has named their kinds. The runtime may not support them. */
+/** Returns the graceful restart, the disk error and the power loss of a default run, unless the user has named their kinds. The runtime may not support them. */
 export function listAddedFaults(
   request: PlanRequest,
   context: PlanContext,

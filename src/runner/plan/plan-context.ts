@@ -13,7 +13,7 @@ import type { Plan } from './plan.ts';
 import type { RunTraits } from './run-traits.ts';
 import type { InjectableBug, Subject } from './subject.ts';
 import type { HistoryHeader } from '../../history/event.ts';
-import type { OwedFault } from '../requirements/required-faults.ts';
+import type { RequiredFault } from '../requirements/required-faults.ts';
 
 /** The facts about the system, the machine and the user's files that planning needs besides the request. */
 export interface PlanContext {
@@ -50,7 +50,7 @@ export interface PlanContext {
   readonly timeScale?: number;
   /** Set if the started cluster has shown that its quorum follows its membership. */
   readonly dynamicQuorum?: boolean;
-  /** What went wrong when an earlier start of this run restarted the nodes without their knobs. */
+  /** What went wrong when an earlier start of this run restarted the nodes without their server settings. */
   readonly defaultsProblem?: string;
   readonly subject: Subject;
   readonly capabilities: Capabilities;
@@ -95,7 +95,7 @@ export interface FaultPlanning {
   /** The nodes that clients connect to. */
   readonly nodes: readonly NodeName[];
   readonly clients: number;
-  /** The knobs of the seed that may change during a run. */
+  /** The server settings of the seed that may change during a run. */
   readonly temporaryKnobs?: readonly string[];
   readonly random: Random;
 }
@@ -105,7 +105,7 @@ export interface DrawnFaults {
   readonly words: readonly string[];
   readonly schedule: Schedule;
   /** The faults that the request calls for, whether or not the schedule has room for them. */
-  readonly owed: readonly OwedFault[];
+  readonly required: readonly RequiredFault[];
   readonly handovers?: HandoverOptions | undefined;
 }
 

@@ -3,7 +3,7 @@ import { findEpisodesNs, restoresDefaults } from '../../nemesis/fault.ts';
 import { findEpisode, findWait } from '../../nemesis/timing-access.ts';
 import { ETCD, IN_MEMORY, listActions, planOne as plan, planSeeds } from './make-plan.case.ts';
 import type { PlanContext } from './plan-context.ts';
-import { removeKnobs } from './plan-server-settings.ts';
+import { removeServerSettings } from './plan-server-settings.ts';
 import type { PlanRequest } from './plan-request.ts';
 
 test.each<[string, PlanRequest, object, string, RegExp]>([
@@ -53,12 +53,15 @@ test('maintenance runs in the background, but only in a cluster of the run and w
 test.each<[PlanRequest, object]>([
   [ETCD, { args: ['--election-timeout=500', '--heartbeat-interval=50'] }],
   [{ protocol: 'raft' }, { options: {} }],
-])('only the knobs that set the failover stay when the nodes restart: %j', async (flags, kept) => {
-  const plans = (await planSeeds(flags)).filter(({ temporaryKnobs }) => temporaryKnobs);
-  const settings = plans.map((each) => removeKnobs(each, each.temporaryKnobs!));
-  expect(settings).toContainEqual(expect.objectContaining(kept));
-  expect(plans).not.toContainEqual(expect.objectContaining(kept));
-});
+])(
+  'only the server settings that set the failover stay when the nodes restart: %j',
+  async (flags, kept) => {
+    const plans = (await planSeeds(flags)).filter(({ temporaryKnobs }) => temporaryKnobs);
+    const settings = plans.map((each) => removeServerSettings(each, each.temporaryKnobs!));
+    expect(settings).toContainEqual(expect.objectContaining(kept));
+    expect(plans).not.toContainEqual(expect.objectContaining(kept));
+  },
+);
 
 test.each<[PlanRequest, Partial<PlanContext>]>([
   [{ protocol: 'hermes', options: ['durable=false'] }, {}],

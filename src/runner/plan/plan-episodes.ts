@@ -62,7 +62,9 @@ export function planEpisodes(
   const { mode, nemesisAfter, nemesisIntervalS: intervalS } = request;
   const replicas = findReplicas(planning.nodes, services);
   const hasOtherGroups = services?.aimed.some((node) => !replicas.includes(node)) === true;
-  const isFragile = handovers ? dependsOnMembers(mode, context) : hasDynamicQuorum(mode, context);
+  const settlesSlowly = handovers
+    ? dependsOnMembers(mode, context)
+    : hasDynamicQuorum(mode, context);
   const omittedActions = listOmittedActions(request, planning, faults, handovers, hasOtherGroups);
   const hasMembers = faults.usable.some(({ kind }) => kind === 'member');
   const addsMembers = handovers && faults.hasDefaults && !hasMembers && !omittedActions['member'];
@@ -77,7 +79,7 @@ export function planEpisodes(
   const choices = [...faults.usable, ...members, ...added.usable]
     .filter(({ kind, shapesNamed }) => shapesNamed || omittedActions[kind] === undefined)
     .flatMap((choice) =>
-      isFragile && !drawsAllKinds(preset) ? restrict(choice, handovers) : choice,
+      settlesSlowly && !drawsAllKinds(preset) ? restrict(choice, handovers) : choice,
     );
   const reserved = faults.usable
     .filter(({ kind }) => hasOtherGroups || !handovers?.kinds.includes(kind))
@@ -99,7 +101,7 @@ export function planEpisodes(
     real,
     isSwarm,
     followsHandovers,
-    isFragile,
+    settlesSlowly,
     isTimed,
   });
   const scripts = drawsAllKinds(preset)
@@ -123,7 +125,7 @@ export function planEpisodes(
     external,
     // After handovers, each fault waits until every node serves again.
     needsRejoinTime: mayLoseData && (external || isTimed) && handovers?.data !== 'memory',
-    settleNs: isFragile ? planSettleNs(failoverNs) : undefined,
+    settleNs: settlesSlowly ? planSettleNs(failoverNs) : undefined,
     isSerial: intervalS !== undefined || nemesisAfter !== undefined,
     isTimed,
     restarts: omittedActions[RESTART] === undefined && !drawsAllKinds(preset),
@@ -141,7 +143,7 @@ export function planEpisodes(
   if (isTooSmall)
     return { system, omittedActions, obstacle: `they need --ops ${MIN_OPS_FOR_BOTH}` };
   if (preset === 'steps') return { system, omittedActions, obstacle: 'not with --nemesis steps' };
-  const isBrief = isFragile && !hasOtherGroups;
+  const isBrief = settlesSlowly && !hasOtherGroups;
   const episodes = { choices, needsAll: !drawsAllKinds(preset), reserved, isBrief };
   return { system, episodes, omittedActions, obstacle: undefined };
 }
@@ -154,7 +156,7 @@ function listMemberChanges(omittedActions: Readonly<Record<string, string>>): Fa
   }));
 }
 
-/** A fragile system is slow to settle, so it does not repeat the faults of links that have accompanied its handovers. */
+/** A system that is slow to settle does not repeat the faults of links that have accompanied its handovers. */
 function restrict(choice: FaultChoice, handovers: HandoverOptions | undefined): FaultChoice[] {
   const { kind, shapes, shapesNamed } = choice;
   if (!QUORUM_KINDS.includes(kind)) return handovers?.kinds.includes(kind) ? [] : [choice];
@@ -178,7 +180,7 @@ function listOmittedActions(
     member: wantsMembers ? explainNoMemberChanges(request, context) : undefined,
     [RESTART]:
       mayCrashAll && !hasDynamicQuorum(request.mode, context)
-        ? explainKeptKnobs(request, planning)
+        ? explainKeptSettings(request, planning)
         : 'not all nodes may crash at once',
   }) as Record<string, string>;
 }
@@ -220,7 +222,7 @@ function explainNoKills({ mode }: PlanRequest, context: PlanContext): string {
     : 'the target does not declare where it keeps its data';
 }
 
-function explainKeptKnobs(
+function explainKeptSettings(
   request: PlanRequest,
   { context, temporaryKnobs = [] }: FaultPlanning,
 ): string | undefined {

@@ -19,12 +19,12 @@ import { planNemesis } from './plan-nemesis.ts';
 import { planFailoverFaults } from './plan-outages.ts';
 import type { PlanRequest } from './plan-request.ts';
 import { isSimulated, isThirdParty, isUnmanaged } from '../../base/deployment-facts.ts';
-import type { OwedFault } from '../requirements/required-faults.ts';
+import type { RequiredFault } from '../requirements/required-faults.ts';
 
 /** How long a fault waits for the members of a dynamic quorum to rejoin. */
 const SETTLE_NS = 60e9;
 
-export interface PlannedFaults extends Schedule, Pick<DrawnFaults, 'owed' | 'handovers'> {
+export interface PlannedFaults extends Schedule, Pick<DrawnFaults, 'required' | 'handovers'> {
   /** The requested faults, in the syntax of `--nemesis`. */
   readonly words: readonly string[];
   /** Whether the load ends with the last fault, instead of after a number of operations or seconds. */
@@ -34,7 +34,7 @@ export interface PlannedFaults extends Schedule, Pick<DrawnFaults, 'owed' | 'han
 export function planFaults(request: PlanRequest, planning: FaultPlanning): PlannedFaults {
   const { context } = planning;
   const { extensions } = context;
-  const { words, schedule, owed, handovers } =
+  const { words, schedule, required, handovers } =
     extensions.find((each) => each.planFaults)?.planFaults?.(request, planning) ??
     planNemesis(request, planning);
   const exclusions = context.services?.exclusions;
@@ -58,22 +58,22 @@ export function planFaults(request: PlanRequest, planning: FaultPlanning): Plann
   const usual = awaitsMembers ? spaced.map(withSettling) : spaced;
   const tests = applyExclusions(planFailoverFaults(request, planning, usual), exclusions);
   const faults = tests.length === 0 ? usual : numberFaults([...tests, ...usual]);
-  const isWaived = ({ kind, origin }: OwedFault): boolean =>
+  const isWaived = ({ kind, origin }: RequiredFault): boolean =>
     schedule.skipped.some((each) => each.kind === kind && each.reason === EXCLUDED) ||
     context.capabilities[kind as FaultKind] === EXCLUDED ||
     (origin !== 'named' && hasKind(schedule.faults, kind) && !hasKind(drawn, kind));
-  const remaining = owed.filter((each) => !isWaived(each));
+  const remaining = required.filter((each) => !isWaived(each));
   const isDefault = classifyWords(request.nemesis, context).kinds === undefined;
   if (isDefault && schedule.skipped.some(({ kind }) => kind === 'partition'))
-    remaining.push(...oweUnsupportedPartition(context));
-  return { ...schedule, words, faults, owed: remaining, handovers, untilHealed };
+    remaining.push(...requireUnsupportedPartition(context));
+  return { ...schedule, words, faults, required: remaining, handovers, untilHealed };
 }
 
 /**
  * Many bugs of replication need a partition, so a pass is weak if the runtime cannot inject one. That does not apply if
  * the user's own definition of the system rules partitions out on every machine.
  */
-export function oweUnsupportedPartition(context: PlanContext): OwedFault[] {
+export function requireUnsupportedPartition(context: PlanContext): RequiredFault[] {
   const { capabilities, services, subject } = context;
   const isRuledOut =
     isUnmanaged(context) || services?.processes || subject.target.unable?.partition;

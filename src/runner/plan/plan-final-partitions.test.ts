@@ -26,7 +26,7 @@ async function plan(
   return makePlan(request, 1, { ...context, capabilities, subject, ...more });
 }
 
-test('the tour cuts off one minority per node, and consecutive ones are disjoint', async () => {
+test('the final partitions cut off one minority per node, and consecutive ones are disjoint', async () => {
   const { faults, final } = await plan({ nodes: 5 });
   expect(final.tour?.map(({ nodes }) => String(nodes))).toEqual([
     'n1,n2',
@@ -42,11 +42,15 @@ test('the tour cuts off one minority per node, and consecutive ones are disjoint
 test('only replicas are cut off, also from the other services, and never the only node with clients', async () => {
   const groups = [['db1', 'db2', 'db3'], ['proxy']];
   const services = { groups, aimed: groups.flat(), spared: [], jobs: [], copied: [], images: [] };
-  const listTour = async (nodes: string[]) => (await plan({}, { services, nodes })).final.tour;
-  const behindProxy = await listTour(['proxy']);
+  const listFinalPartitions = async (nodes: string[]) =>
+    (await plan({}, { services, nodes })).final.tour;
+  const behindProxy = await listFinalPartitions(['proxy']);
   expect(behindProxy?.map(({ nodes }) => String(nodes))).toEqual(['db1', 'db2', 'db3']);
   expect(behindProxy?.[0]?.links).toContainEqual(['proxy', 'db1']);
-  expect((await listTour(['db1']))?.map(({ nodes }) => String(nodes))).toEqual(['db2', 'db3']);
+  expect((await listFinalPartitions(['db1']))?.map(({ nodes }) => String(nodes))).toEqual([
+    'db2',
+    'db3',
+  ]);
 });
 
 test.each<[string, ...Parameters<typeof plan>]>([
@@ -60,6 +64,6 @@ test.each<[string, ...Parameters<typeof plan>]>([
     {},
     { workload: { ...(rmw as Workload), final: () => [] } },
   ],
-])('there is no tour %s', async (_, ...args) => {
+])('there are no final partitions %s', async (_, ...args) => {
   expect((await plan(...args)).final.tour).toBeUndefined();
 });

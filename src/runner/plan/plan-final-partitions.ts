@@ -1,4 +1,4 @@
-/** Plans the final tour, in which each minority is cut off in turn while the other nodes read every key again. */
+/** Plans the final partitions, in which each minority is cut off in turn while the other nodes read every key again. */
 import { isSimulated } from '../../base/deployment-facts.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { cut, inOrder, linkSelection, minority } from '../../nemesis/draw.ts';
@@ -13,13 +13,17 @@ import type { PlanContext } from './plan-context.ts';
 /** A majority may take this many failovers to serve its next read. */
 const LIMIT_FAILOVERS = 3;
 
-/** Returns the plan with a tour, if its run can make one and needs it. */
-export function addFinalTour(
+/** Returns the plan with the final partitions, if its run can have them and needs them. */
+export function addFinalPartitions(
   plan: Plan,
   handovers: HandoverOptions | undefined,
   context: PlanContext,
 ): Plan {
-  if (handovers === undefined || !hasMoves(plan, handovers) || !needsTour(plan, context))
+  if (
+    handovers === undefined ||
+    !hasScripts(plan, handovers) ||
+    !needsFinalPartitions(plan, context)
+  )
     return plan;
   // The retries of ineffective kinds take the ids after those of the schedule.
   const firstId = findLastId(plan.faults) + new Set(plan.faults.map(nameKind)).size + 1;
@@ -30,8 +34,8 @@ export function addFinalTour(
   return { ...plan, final: { ...plan.final, tour } };
 }
 
-/** Only a system that gets moves can change its majority without first copying its data or restoring its quorum. */
-function hasMoves({ faults }: Plan, { data, dynamicQuorum }: HandoverOptions): boolean {
+/** Only a system that gets scripted handovers can change its majority without first copying its data or restoring its quorum. */
+function hasScripts({ faults }: Plan, { data, dynamicQuorum }: HandoverOptions): boolean {
   return (
     data !== 'memory' &&
     !dynamicQuorum &&
@@ -40,7 +44,7 @@ function hasMoves({ faults }: Plan, { data, dynamicQuorum }: HandoverOptions): b
 }
 
 /** The simulator and `peek` compare the replicas directly. Reads that are marked as final promise a healed network. */
-function needsTour(plan: Plan, context: PlanContext): boolean {
+function needsFinalPartitions(plan: Plan, context: PlanContext): boolean {
   const { workload, subject } = context;
   if (isSimulated(context) || subject.target.peek !== undefined) return false;
   if (plan.final.skipsReads || plan.workload.isTest || workload.final !== undefined) return false;

@@ -142,7 +142,7 @@ describe('the declarations are those of the selected mode', () => {
     expect(await listCrashes({ nodes: 1 }, data)).toEqual(shapes);
   });
 
-  test('so a mode without failover owes no handover', async () => {
+  test('so a mode without failover requires no handover', async () => {
     const { context } = await prepareTest({ runtime: 'process', system: 'redis' });
     expect(findModeTarget(undefined, context).fixedLeader).toBe(false);
     expect(findModeTarget('no-failover', context).fixedLeader).toBe(true);
@@ -233,7 +233,7 @@ describe('the membership', () => {
     expect(new Set(named)).toEqual(new Set(['n2', 'n3']));
   });
 
-  test('is not owed by a run whose time limit may come first', async () => {
+  test('is not required of a run whose time limit may come first', async () => {
     const { faults, owedFaults = [] } = await plan({ protocol: 'raft', timeLimitS: 10 });
     expect(faults.map(({ kind }) => kind)).toContain('member');
     expect(owedFaults.map(({ kind }) => kind)).not.toContain('member');

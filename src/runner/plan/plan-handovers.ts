@@ -38,7 +38,7 @@ import { planMix, usesTransactions } from './plan-workload.ts';
 export const MIN_OPS_FOR_BOTH = 2000;
 /** With a smaller share of reads, a handover would mostly wait for the workload to choose one. */
 const MIN_READ_SHARE = 0.1;
-/** Without episodes, a third-party system gets each sequence of moves twice, unless its failover takes longer than this. */
+/** Without episodes, a third-party system gets each handover script twice, unless its failover takes longer than this. */
 const FAST_FAILOVER_MS = 2000;
 
 /** Returns the options of the handovers, or their obstacle. */
@@ -140,7 +140,7 @@ function findShortage(
     return ops < MIN_OPS_FOR_BOTH
       ? `beside the other faults, they need --ops ${MIN_OPS_FOR_BOTH}`
       : undefined;
-  // A fragile system settles before each fault.
+  // Such a system settles before each fault.
   const failovers = others * (dependsOnMembers(mode, context) ? 2 : 0.5);
   const failoverMs = planTimeUnit(request, context);
   // The episodes get at most half of the time, and a kill may first wait for the nodes to copy the data.

@@ -39,24 +39,29 @@ describe.each<PlanRequest>([RAFT, ETCD])('in a run of %j', (system) => {
     [{ mix: 'read=1,write=1' }, true],
     [{ opsPerKey: 20 }, true],
     [{ adaptive: true }, true],
-  ])('%j keeps the clients, keys, knobs and episodes (handovers: %s)', async (flags, keeps) => {
-    const plans = await planSeeds({ ...system, ...flags }, undefined, {}, 5);
-    expect(plans.map(summarize)).toEqual(
-      (await planSeeds(system, undefined, {}, 5)).map(summarize),
-    );
-    for (const plan of plans) {
-      expect(hasHandovers(plan.faults)).toBe(keeps);
-      expect(listActions(plan)).not.toEqual([]);
-    }
-  });
+  ])(
+    '%j keeps the clients, keys, server settings and episodes (handovers: %s)',
+    async (flags, keeps) => {
+      const plans = await planSeeds({ ...system, ...flags }, undefined, {}, 5);
+      expect(plans.map(summarize)).toEqual(
+        (await planSeeds(system, undefined, {}, 5)).map(summarize),
+      );
+      for (const plan of plans) {
+        expect(hasHandovers(plan.faults)).toBe(keeps);
+        expect(listActions(plan)).not.toEqual([]);
+      }
+    },
+  );
 
   test('naming the default kinds gives the plain plan', async () => {
-    const omitOwed = ({ owedFaults: _, ...plan }: Plan) => plan;
+    const omitRequired = ({ owedFaults: _, ...plan }: Plan) => plan;
     const named = await planSeeds({ ...system, nemesis: [...DEFAULT_NEMESIS] }, undefined, {}, 5);
-    expect(named.map(omitOwed)).toEqual((await planSeeds(system, undefined, {}, 5)).map(omitOwed));
+    expect(named.map(omitRequired)).toEqual(
+      (await planSeeds(system, undefined, {}, 5)).map(omitRequired),
+    );
   });
 
-  test('all has the moves and the kinds of a plain run, and more kinds', async () => {
+  test('all has the handover scripts and the kinds of a default run, and more kinds', async () => {
     const plain = await planOne(system);
     const all = await planOne({ ...system, nemesis: ['all'] });
     expect(all.sequences).toEqual(plain.sequences);

@@ -13,7 +13,7 @@ import { isExcluded } from '../../nemesis/support.ts';
 import { DEFAULT_SCHEDULE_NS } from '../../nemesis/schedules/phases.ts';
 import { drawSchedule } from '../../nemesis/schedules/pipeline.ts';
 import type { UpgradeOptions } from '../../nemesis/schedules/upgrade-schedule.ts';
-import { type OwedFault, oweKinds } from '../requirements/required-faults.ts';
+import { type RequiredFault, requireKinds } from '../requirements/required-faults.ts';
 import { type FaultSet, selectFaults, selectToleratedFaults } from './fault-set.ts';
 import { classifyWords, type NemesisWords } from './nemesis-words.ts';
 import { listAddedFaults } from './plan-added-faults.ts';
@@ -28,7 +28,7 @@ import { planFailover } from './plan-failover.ts';
 import { planHandovers } from './plan-handovers.ts';
 import { planMaintenance } from './plan-maintenance.ts';
 import type { PlanRequest } from './plan-request.ts';
-import { planSteps, selectStepFaults } from './plan-steps.ts';
+import { planDiskCrashes, selectDiskCrashes } from './plan-disk-crashes.ts';
 import { usesTransactions } from './plan-workload.ts';
 
 /** The estimated operations per second of one client between faults, on a moderately busy machine. */
@@ -59,7 +59,7 @@ export function planNemesis(request: PlanRequest, planning: FaultPlanning): Draw
   const first = planHandovers(request, planning, words, faults);
   const options = typeof first === 'string' ? undefined : first;
   const second = planEpisodes(request, planning, words, faults, nodes, options);
-  const third = planStepPhase(words, faults, request, context);
+  const third = planCrashPhase(words, faults, request, context);
   const handovers = options && {
     ...options,
     ...(second.episodes && { hasEpisodes: true, ops: options.ops && leaveEpisodeOps(options.ops) }),
@@ -96,9 +96,9 @@ export function planNemesis(request: PlanRequest, planning: FaultPlanning): Draw
   const wanted = [
     ...faults.usable
       .filter(({ swarm }) => isUsual && !swarm)
-      .map(({ kind }): OwedFault => ({ kind, origin: 'default' })),
-    ...owePowerLoss(words, request, nodes, planning).map((owed) => ({
-      ...owed,
+      .map(({ kind }): RequiredFault => ({ kind, origin: 'default' })),
+    ...requirePowerLoss(words, request, nodes, planning).map((required) => ({
+      ...required,
       ...given({ remedy }),
     })),
   ];
@@ -106,7 +106,7 @@ export function planNemesis(request: PlanRequest, planning: FaultPlanning): Draw
   return {
     words: [...(preset ? [preset] : []), ...(hasOnlyOthers ? [] : faults.words), ...others],
     schedule,
-    owed: listOwed(kinds, faults.usable, wanted, drawn.faults),
+    required: listRequired(kinds, faults.usable, wanted, drawn.faults),
     ...given({ handovers }),
   };
 }
@@ -123,18 +123,18 @@ function selectFaultSet(
   const named = parseNemesis(kinds ?? []);
   const selected =
     preset === 'steps'
-      ? selectStepFaults(named, request, nodes, planning)
+      ? selectDiskCrashes(named, request, nodes, planning)
       : selectToleratedFaults(request, nodes, context, named);
   return { ...selected, words: kinds ?? [], hasDefaults: false };
 }
 
-/** Only a power loss reveals a missing fsync, so a run owes it even if the machine or the time limit leaves it out. */
-function owePowerLoss(
+/** Only a power loss reveals a missing fsync, so a run requires it even if the machine or the time limit leaves it out. */
+function requirePowerLoss(
   words: NemesisWords,
   request: PlanRequest,
   nodes: readonly NodeName[],
   planning: FaultPlanning,
-): OwedFault[] {
+): RequiredFault[] {
   const { capabilities, subject } = planning.context;
   const support = capabilities.power;
   const isRuledOut =
@@ -155,25 +155,25 @@ function owePowerLoss(
   return [{ kind: 'power', origin: 'default', ...(support !== true && { unsupported: support }) }];
 }
 
-function planStepPhase(
+function planCrashPhase(
   { preset }: NemesisWords,
   { usable }: FaultSet,
   request: PlanRequest,
   context: PlanContext,
 ): readonly FaultChoice[] | string {
   if (preset === 'steps') return usable;
-  const planned = planSteps(usable, request, context);
+  const planned = planDiskCrashes(usable, request, context);
   const isOwnChoice = drawsAllKinds(preset) || nameTimedRun(context) !== undefined;
   return isOwnChoice && typeof planned !== 'string' ? 'try --nemesis steps' : planned;
 }
 
 /** `words` is undefined for the default faults. Each kind is listed once, with the first origin that applies. */
-function listOwed(
+function listRequired(
   words: readonly string[] | undefined,
   usable: readonly FaultChoice[],
-  wanted: readonly OwedFault[],
+  wanted: readonly RequiredFault[],
   faults: readonly Fault[],
-): OwedFault[] {
+): RequiredFault[] {
   const named = parseNemesis(words ?? []).filter(({ asked }) => asked);
   // A run may end before the companions and episodes that can expire, and then lists their kinds as not tested.
   const certain = faults.filter(
@@ -185,9 +185,9 @@ function listOwed(
       fault.kind === 'member' ||
       usable.some(({ kind }) => kind === fault.kind));
   const all = [
-    ...named.map(({ kind }): OwedFault => ({ kind, origin: 'named' })),
-    ...oweKinds(certain.filter(isDrawn)),
-    ...oweKinds(certain, 'default'),
+    ...named.map(({ kind }): RequiredFault => ({ kind, origin: 'named' })),
+    ...requireKinds(certain.filter(isDrawn)),
+    ...requireKinds(certain, 'default'),
     ...wanted,
   ];
   return all.filter((each) => each === all.find(({ kind }) => kind === each.kind));

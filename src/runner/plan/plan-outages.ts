@@ -62,7 +62,7 @@ export function planFailoverFaults(
   const mayLoseData =
     killsNodes({ kind, shape: 'one' }) && !declaresDurability(request.mode, context);
   const turnNs = failoverNs + (mayLoseData ? REJOIN_NS : failoverNs);
-  const isFragile = hasDynamicQuorum(request.mode, context);
+  const settlesSlowly = hasDynamicQuorum(request.mode, context);
   const first: Fault = {
     id: 0,
     kind,
@@ -73,12 +73,12 @@ export function planFailoverFaults(
     links: [],
     params: {},
     due: { type: 'after', sequence: FAILOVER_SEQUENCE },
-    waits: isFragile
+    waits: settlesSlowly
       ? [{ type: 'settled', timeoutNs: planSettleNs(failoverNs), fallbackNs: 0 }]
       : [],
     end: { type: 'failover', limitNs: maxOutageMs * 1e6 + MARGIN_FAILOVERS * failoverNs },
   };
-  if (services === undefined && !isFragile && capabilities['kill:leader'] === undefined)
+  if (services === undefined && !settlesSlowly && capabilities['kill:leader'] === undefined)
     return [first];
   const aim = (node: NodeName, turn: number): Fault => ({
     ...withLeader(first, node, services?.groups.flat() ?? nodes),

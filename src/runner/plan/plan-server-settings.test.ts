@@ -32,7 +32,7 @@ async function planThirdParty(flags: PlanRequest): Promise<Plan> {
   return (await prepare(flags, more))(1);
 }
 
-test('nearly every seed gives each knob its extreme value, and some try the others or the defaults', async () => {
+test('nearly every seed gives each server setting its extreme value, and some try the others or the defaults', async () => {
   const plan = await prepare({});
   const plans = SEEDS.map(plan);
   const values = plans.map(({ options }) => options['compact']);
@@ -43,7 +43,7 @@ test('nearly every seed gives each knob its extreme value, and some try the othe
   expect(plan(1)).toEqual(plans[0]);
 });
 
-test('the knobs change no other draw of a seed', async () => {
+test('the server settings change no other draw of a seed', async () => {
   const listDraws = ({ faults, ops, clients, workload }: Plan) => [
     { ops, clients, workload },
     ...faults
@@ -64,7 +64,7 @@ test.each<PlanRequest>([
   { nemesis: ['classic'] },
   { nemesis: ['fitted'] },
   { bugs: ['short-log-wins'] },
-])('a run with %j has knobs', async (flags) => {
+])('a run with %j has server settings', async (flags) => {
   expect((await prepare(flags))(1).knobs).toBeDefined();
 });
 
@@ -93,7 +93,7 @@ test.each([
   expect(new Set(plans.flatMap(({ options }) => Object.keys(options)))).toEqual(new Set(names));
 });
 
-test("a knob's failover applies as --failover does, which overrides it", async () => {
+test("a server setting's failover applies as --failover does, which overrides it", async () => {
   const { knobs, args, ...plan } = await planThirdParty({});
   expect([knobs, args]).toEqual([['--timeout 9'], ['--timeout', '9']]);
   expect(plan.outlastMs).toBe(4000);

@@ -1,4 +1,4 @@
-/** Draws the knobs that a system declares, for a run and for the rounds of a hunt. */
+/** Draws the server settings that a system declares, for a run and for the rounds of a hunt. */
 import { ownsNodes } from '../../base/deployment-facts.ts';
 import { given } from '../../base/given.ts';
 import { type Random, random } from '../../base/random.ts';
@@ -6,9 +6,9 @@ import { classifyWords } from './nemesis-words.ts';
 import { keepsPlannedTimes, type PlanContext } from './plan-context.ts';
 import type { Plan } from './plan.ts';
 import type { PlanRequest } from './plan-request.ts';
-import type { InjectableBug, KnobSetting } from './subject.ts';
+import type { InjectableBug, ServerSetting } from './subject.ts';
 
-export type Knobs = Readonly<Record<string, readonly KnobSetting[]>>;
+export type Knobs = Readonly<Record<string, readonly ServerSetting[]>>;
 
 /**
  * Most users run a single seed, and a run has too few updates to reach a mild value. Only one seed in this many therefore
@@ -18,33 +18,33 @@ const SEEDS_PER_MILD_RUN = 12;
 const MILD_QUARTERS: readonly number[] = [0, 4];
 
 /** Returns the settings that the seed chooses for a run with generated faults. */
-export function planKnobs(
+export function planServerSettings(
   request: PlanRequest,
   seed: number,
   context: PlanContext,
   bugs: readonly InjectableBug[],
-): KnobSetting[] {
+): ServerSetting[] {
   const { args, options, valueBytes } = request;
   const isConfigured =
     args !== undefined ||
     options !== undefined ||
     bugs.some((bug) => bug.options !== undefined || bug.run?.nemesis !== undefined);
-  // With large values or distant nodes, a knob could make a correct system too slow to recover in time.
+  // With large values or distant nodes, a server setting could make a correct system too slow to recover in time.
   const isSlow = Boolean(valueBytes) || context.regions !== undefined;
   const { preset, kinds } = classifyWords(request.nemesis, context);
   const drawsFaults = preset !== undefined || (kinds?.some((word) => word !== 'none') ?? true);
   const isEligible = drawsFaults && ownsNodes(context) && !keepsPlannedTimes(context);
   if (!isEligible || isConfigured || isSlow) return [];
   const source = random(seed).split('knobs');
-  const knobs = selectKnobs(request, context);
+  const serverSettings = selectServerSettings(request, context);
   const drawn = source.chance(1, SEEDS_PER_MILD_RUN)
-    ? drawKnobs(source, knobs, MILD_QUARTERS, 'mildest')
-    : Object.values(knobs).flatMap((values) => values.slice(0, 1));
+    ? drawServerSettings(source, serverSettings, MILD_QUARTERS, 'mildest')
+    : Object.values(serverSettings).flatMap((values) => values.slice(0, 1));
   return drawn.filter(({ isVariant }) => !isVariant);
 }
 
-/** Leaves out the knobs that the user has set, and all of them with `--no-knobs`. */
-export function selectKnobs(
+/** Leaves out the server settings that the user has set, and all of them with `--no-knobs`. */
+export function selectServerSettings(
   { args = [], options = [], knobs: isAllowed = true }: PlanRequest,
   { subject, build }: PlanContext,
 ): Knobs {
@@ -56,9 +56,9 @@ export function selectKnobs(
     ...namesIn(args),
     ...options.flatMap((text) => text.split(',')).map((text) => text.split('=')[0]),
   ]);
-  const knobs: Knobs = subject.knobs ?? subject.target.knobs?.(build?.version) ?? {};
+  const serverSettings: Knobs = subject.knobs ?? subject.target.knobs?.(build?.version) ?? {};
   return Object.fromEntries(
-    Object.entries(knobs).filter(
+    Object.entries(serverSettings).filter(
       ([, values]) =>
         values.length > 0 &&
         !values.some((value) =>
@@ -68,64 +68,69 @@ export function selectKnobs(
   );
 }
 
-/** Sets each knob with a probability that is drawn from `quarters`, and gives half of the draws to its preferred value. */
-export function drawKnobs(
+/** Sets each server setting with a probability that is drawn from `quarters`, and gives half of the draws to its preferred value. */
+export function drawServerSettings(
   source: Random,
-  knobs: Knobs,
+  serverSettings: Knobs,
   quarters: readonly number[],
   preferred: 'extreme' | 'mildest' = 'extreme',
-): KnobSetting[] {
+): ServerSetting[] {
   const share = source.pick(quarters);
   const index = preferred === 'extreme' ? 0 : -1;
-  return Object.values(knobs)
+  return Object.values(serverSettings)
     .filter(() => source.chance(share, 4))
     .map((values) =>
-      source.chance(1, 2) ? (values.at(index) as KnobSetting) : source.pick(values),
+      source.chance(1, 2) ? (values.at(index) as ServerSetting) : source.pick(values),
     );
 }
 
-/** Returns the flags that configure a cluster with these knobs and the user's settings. */
-export function applyKnobs(knobs: readonly KnobSetting[], fixed: PlanRequest): PlanRequest {
-  const failoverMs = knobs.find((knob) => knob.failoverMs !== undefined)?.failoverMs;
+/** Returns the flags that configure a cluster with these server settings and the user's settings. */
+export function applyServerSettings(
+  serverSettings: readonly ServerSetting[],
+  fixed: PlanRequest,
+): PlanRequest {
+  const failoverMs = serverSettings.find(
+    (serverSetting) => serverSetting.failoverMs !== undefined,
+  )?.failoverMs;
   return given({
     failoverS: fixed.failoverS ?? (failoverMs === undefined ? undefined : failoverMs / 1000),
     args: concat(
-      knobs.flatMap(({ args = [] }) => args),
+      serverSettings.flatMap(({ args = [] }) => args),
       fixed.args,
     ),
     options: concat(
-      knobs.flatMap(({ options = [] }) => options),
+      serverSettings.flatMap(({ options = [] }) => options),
       fixed.options,
     ),
   });
 }
 
-/** The faults are timed by the failover, so a knob that changes it lasts for the whole run. */
-export function isTemporary({ failoverMs }: KnobSetting): boolean {
+/** The faults are timed by the failover, so a server setting that changes it lasts for the whole run. */
+export function isTemporary({ failoverMs }: ServerSetting): boolean {
   return failoverMs === undefined;
 }
 
-/** Returns the arguments and options of a plan without these knobs. */
-export function removeKnobs(
+/** Returns the arguments and options of a plan without these server settings. */
+export function removeServerSettings(
   { args, options }: Plan,
-  knobs: readonly string[],
+  serverSettings: readonly string[],
 ): Pick<Plan, 'args' | 'options'> {
-  const kept = Object.entries(options).filter((entry) => !knobs.includes(entry.join('=')));
+  const kept = Object.entries(options).filter((entry) => !serverSettings.includes(entry.join('=')));
   return {
     options: Object.fromEntries(kept),
-    ...(args && { args: knobs.reduce(removeArguments, args) }),
+    ...(args && { args: serverSettings.reduce(removeArguments, args) }),
   };
 }
 
-/** A knob may consist of several consecutive arguments. */
-export function removeArguments(args: readonly string[], knob: string): readonly string[] {
+/** A server setting may consist of several consecutive arguments. */
+export function removeArguments(args: readonly string[], serverSetting: string): readonly string[] {
   for (let from = 0; from < args.length; from++)
     for (let to = from + 1; to <= args.length; to++)
-      if (args.slice(from, to).join(' ') === knob) return args.toSpliced(from, to - from);
+      if (args.slice(from, to).join(' ') === serverSetting) return args.toSpliced(from, to - from);
   return args;
 }
 
-export function formatKnob({ args = [], options = [] }: KnobSetting): string {
+export function formatServerSetting({ args = [], options = [] }: ServerSetting): string {
   return [...args, ...options].join(' ');
 }
 

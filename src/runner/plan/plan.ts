@@ -6,13 +6,13 @@ import type { Build, Upgrade } from '../../cluster/runtime.ts';
 import type { PlannedOperation } from '../clients/pacers.ts';
 import type { KeyPoolOptions } from '../clients/key-pool.ts';
 import type { Pacing } from '../clients/pacing.ts';
-import type { CoverageGoal, Fault, MoveSequence, Schedule } from '../../nemesis/fault.ts';
+import type { CoverageGoal, Fault, HandoverScript, Schedule } from '../../nemesis/fault.ts';
 import type { NodeGroups } from '../../nemesis/groups.ts';
 import type { Regions } from '../../cluster/regions/regions.ts';
 import type { PlanRequest } from './plan-request.ts';
 import type { SimConditions } from './sim-conditions.ts';
 import type { SuiteMode } from '../../checkers/suite/suite-events.ts';
-import type { OwedFault } from '../requirements/required-faults.ts';
+import type { RequiredFault } from '../requirements/required-faults.ts';
 import type { PayloadSizes } from '../payloads/payload-codec.ts';
 
 export interface Plan {
@@ -49,7 +49,7 @@ export interface Plan {
   readonly args?: readonly string[];
   /** The settings that the seed has chosen. They are part of `args` or `options`, which alone configure the nodes. */
   readonly knobs?: readonly string[];
-  /** The knobs without which a fault with the parameter `defaults` restarts the nodes. */
+  /** The server settings without which a fault with the parameter `defaults` restarts the nodes. */
   readonly temporaryKnobs?: readonly string[];
   /** The path of the `--client` program. */
   readonly client?: string;
@@ -194,8 +194,8 @@ export interface Plan {
   /** The requested faults, in the syntax of `--nemesis`. */
   readonly nemesis: readonly string[];
   readonly faults: readonly Fault[];
-  /** The sequences of moves that the handovers attempt, or cannot. */
-  readonly sequences?: readonly MoveSequence[];
+  /** The handover scripts that the handovers attempt, or cannot. */
+  readonly sequences?: readonly HandoverScript[];
   /** If set, the handovers end once the run has this coverage. */
   readonly coverage?: CoverageGoal;
   readonly omittedActions?: NonNullable<Schedule['omittedActions']>;
@@ -203,7 +203,7 @@ export interface Plan {
   /** The target's maintenance operations that run in the background. */
   readonly maintenance?: readonly string[];
   /** The faults that must take effect, including those that did not fit into `faults`. By default, each kind that the run records. */
-  readonly owedFaults?: readonly OwedFault[];
+  readonly owedFaults?: readonly RequiredFault[];
   /** Whether faults may be healed early (`--adaptive`). The workload then ends with the last one. */
   readonly adaptive?: true;
   readonly skipped: Schedule['skipped'];
@@ -230,7 +230,7 @@ export interface Plan {
     readonly writeMs?: number;
     /** Set if the system has no `read` operation, so that only the workload's own final operations run. */
     readonly skipsReads?: true;
-    /** The partitions of the final tour. Each lasts until its majority has read every key, or has served none for `forNs`. */
+    /** The final partitions. Each lasts until its majority has read every key, or has served none for `forNs`. */
     readonly tour?: readonly Fault[];
   };
 }

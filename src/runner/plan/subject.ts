@@ -26,8 +26,8 @@ export interface Subject {
   readonly module?: Plan['target'];
   /** The names that `--option` accepts. */
   readonly options?: readonly string[];
-  /** The settings that runs and hunts vary. They replace the target's knobs. */
-  readonly knobs?: Readonly<Record<string, readonly KnobSetting[]>>;
+  /** The settings that runs and hunts vary. They replace the target's server settings. */
+  readonly knobs?: Readonly<Record<string, readonly ServerSetting[]>>;
   /** Whether a node loses its data when it is killed. */
   readonly volatile?: boolean;
   /**
@@ -57,8 +57,8 @@ export interface Subject {
   gatherTrace?(directory: RunDirectory, run: TracedRun): Promise<void>;
 }
 
-/** The value of a knob, which may also set protocol options, as with `--option`. */
-export interface KnobSetting extends Partial<KnobValue> {
+/** The value of a server setting, which may also set protocol options, as with `--option`. */
+export interface ServerSetting extends Partial<KnobValue> {
   readonly options?: readonly string[];
   /** Set if the value selects another algorithm or changes the availability, so that only hunts try it. */
   readonly isVariant?: boolean;

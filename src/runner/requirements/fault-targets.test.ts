@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { NodeGroups } from '../../nemesis/groups.ts';
-import { checkDataFaulted, checkDiskSteps } from './fault-targets.ts';
+import { checkDataFaulted, checkDiskOperations } from './fault-targets.ts';
 
 const ROLES: NodeGroups = {
   groups: [['db'], ['log'], ['router'], ['backup']],
@@ -10,10 +10,10 @@ const ROLES: NodeGroups = {
 };
 const fault = (node: string, bitten = true) => ({ nodes: [node], links: [], bitten });
 
-test('one crash before a disk step meets the obligation', () => {
-  expect(checkDiskSteps([{}, { step: 'fsync' }])).toBeUndefined();
+test('one crash before a disk operation meets the requirement', () => {
+  expect(checkDiskOperations([{}, { step: 'fsync' }])).toBeUndefined();
   for (const faults of [[], [{}]])
-    expect(checkDiskSteps(faults)).toMatchObject({
+    expect(checkDiskOperations(faults)).toMatchObject({
       name: 'steps',
       level: 'requested',
       reason: 'fault-not-applied',
@@ -34,7 +34,7 @@ test('a fault must take effect on one of the data nodes that faults are aimed at
   expect(checkDataFaulted([...faults, fault('log')], ROLES, false)).toBeUndefined();
 });
 
-test('no fault on the data is owed without faults, without known data nodes, or in the test of an application', () => {
+test('no fault on the data is required without faults, without known data nodes, or in the test of an application', () => {
   const { data: _, ...withoutData } = ROLES;
   expect(checkDataFaulted([], ROLES, false)).toBeUndefined();
   for (const roles of [undefined, withoutData, { ...ROLES, application: ['router'] }])

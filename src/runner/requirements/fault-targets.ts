@@ -1,12 +1,12 @@
-/** Checks that the faults of one or several runs affected what they were meant to. Each check returns an unmet obligation. */
+/** Checks that the faults of one or several runs affected what they were meant to. Each check returns an unmet requirement. */
 import type { FaultReport } from '../../nemesis/fault.ts';
 import { listUnfaulted, type NodeGroups } from '../../nemesis/groups.ts';
-import type { Obligation } from './requirement.ts';
+import type { Requirement } from './requirement.ts';
 
 /** Without a step, the crashes were only those that a timer would have caused. */
-export function checkDiskSteps(
+export function checkDiskOperations(
   faults: readonly { readonly step?: string | undefined }[],
-): Obligation | undefined {
+): Requirement | undefined {
   if (faults.some(({ step }) => step !== undefined)) return undefined;
   return {
     name: 'steps',
@@ -24,7 +24,7 @@ export function checkDataFaulted(
   faults: readonly Pick<FaultReport, 'nodes' | 'links' | 'bitten'>[],
   roles: NodeGroups | undefined,
   interrupted: boolean,
-): Obligation | undefined {
+): Requirement | undefined {
   // The faults of an application's test are aimed at the application.
   if (roles === undefined || roles.application !== undefined || faults.length === 0)
     return undefined;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Valid, Verdict } from '../../checkers/verdict.ts';
-import { type Obligation, findUnmet } from './requirement.ts';
+import { type Requirement, findUnmet } from './requirement.ts';
 import { qualifyVerdict } from './qualify-verdict.case.ts';
 
 const COMMON = { checker: 'zones', operations: 10, keys: 2, checkMs: 3 };
@@ -12,7 +12,11 @@ const INVALID: Verdict = {
 };
 const UNKNOWN: Verdict = { ...COMMON, valid: 'unknown', reason: 'budget', why: 'Too long.' };
 
-function owe(name: string, level: Obligation['level'], more: Partial<Obligation> = {}): Obligation {
+function owe(
+  name: string,
+  level: Requirement['level'],
+  more: Partial<Requirement> = {},
+): Requirement {
   return {
     name,
     level,
@@ -23,16 +27,16 @@ function owe(name: string, level: Obligation['level'], more: Partial<Obligation>
   };
 }
 
-test('one piece of evidence meets an obligation, and other evidence describes it', () => {
-  const obligations = ['a', 'b', 'c'].map((name) => owe(name, 'default'));
+test('one piece of evidence meets a requirement, and other evidence describes it', () => {
+  const requirements = ['a', 'b', 'c'].map((name) => owe(name, 'default'));
   const evidence = [
     { name: 'a', isMet: false },
     { name: 'a', isMet: true },
     { name: 'b', isMet: false, problem: 'b timed out' },
   ];
-  expect(findUnmet(obligations, evidence)).toEqual([
-    { ...obligations[1], problem: 'b timed out' },
-    obligations[2],
+  expect(findUnmet(requirements, evidence)).toEqual([
+    { ...requirements[1], problem: 'b timed out' },
+    requirements[2],
   ]);
 });
 
@@ -52,7 +56,7 @@ test.each([
   expect(qualifyVerdict(UNKNOWN, unmet)).toEqual(UNKNOWN);
 });
 
-test('an unknown verdict explains the obligations that share the first reason, and keeps the results of a pass', () => {
+test('an unknown verdict explains the requirements that share the first reason, and keeps the results of a pass', () => {
   const consistency = { asked: ['serializable'] } as unknown as Valid['consistency'];
   const unmet = [
     owe('kill', 'requested', { detail: { missing: ['kill'] } }),

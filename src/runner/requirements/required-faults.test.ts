@@ -1,23 +1,23 @@
 import { expect, test } from 'vitest';
 import { listGenerators } from '../../checkers/definition.case.ts';
-import type { Obligation } from './requirement.ts';
+import type { Requirement } from './requirement.ts';
 import {
   type FaultEffect,
-  type OwedFault,
+  type RequiredFault,
   findMissingFaults,
   listEffects,
-  oweKinds,
+  requireKinds,
   qualifyBatch,
 } from './required-faults.ts';
 
 const TRY_AGAIN = 'try a longer --time-limit, another seed, or --allow-missing-faults';
-const named = (kind: string): OwedFault => ({ kind, origin: 'named' });
+const named = (kind: string): RequiredFault => ({ kind, origin: 'named' });
 
 test('a fault is missing unless one took effect on its nodes and none was missed, and any request makes it decisive', () => {
   const seen = new Set<string>();
   for (const r of listGenerators(300)) {
     const drawKind = (): string => r.pick(['kill', 'pause', 'link']);
-    const owed = Array.from({ length: r.between(1, 3) }, (): OwedFault => ({
+    const required = Array.from({ length: r.between(1, 3) }, (): RequiredFault => ({
       kind: drawKind(),
       origin: r.pick(['named', 'drawn', 'default', 'default']),
       ...(r.chance(1, 3) && { nodes: ['n1', 'n2'] }),
@@ -29,7 +29,7 @@ test('a fault is missing unless one took effect on its nodes and none was missed
       ...r.pick([{}, {}, { counters: { dropped: 1 } }, { counters: { served: 0 } }]),
     }));
     const expected = new Map<string, string>();
-    for (const { kind, nodes, origin } of owed) {
+    for (const { kind, nodes, origin } of required) {
       const own = effects.filter(
         (each) => each.kind === kind && (!nodes || each.nodes?.[0] === 'n2'),
       );
@@ -45,10 +45,10 @@ test('a fault is missing unless one took effect on its nodes and none was missed
       if (!isMet) expected.set(name, level);
       seen.add(isMet ? 'met' : `${origin} ${level}`);
     }
-    const missing = findMissingFaults(owed, effects).map(
+    const missing = findMissingFaults(required, effects).map(
       ({ name, level }) => [name, level] as const,
     );
-    expect(new Map(missing), JSON.stringify({ owed, effects })).toEqual(expected);
+    expect(new Map(missing), JSON.stringify({ required, effects })).toEqual(expected);
   }
   expect(seen).toEqual(
     new Set(['met', 'named requested', 'drawn requested', 'default default', 'default requested']),
@@ -56,7 +56,7 @@ test('a fault is missing unless one took effect on its nodes and none was missed
 });
 
 test('missing faults with the same level and remedy are described together, after the unsupported ones', () => {
-  const owed: OwedFault[] = [
+  const required: RequiredFault[] = [
     named('kill'),
     named('pause'),
     { kind: 'messages', origin: 'default' },
@@ -73,7 +73,7 @@ test('missing faults with the same level and remedy are described together, afte
     problem: 'kill and pause were requested but never took effect (no such process)',
     detail: { missing: ['kill', 'pause'] },
   };
-  expect(findMissingFaults(owed, effects)).toEqual([
+  expect(findMissingFaults(required, effects)).toEqual([
     {
       ...common,
       name: 'clock',
@@ -107,10 +107,10 @@ test('a fault during which the clients were served has its own remedy', () => {
   ]);
 });
 
-test('a custom fault is owed and reported under its own name', () => {
+test('a custom fault is required and reported under its own name', () => {
   const kill = { kind: 'kill', shape: 'one' } as const;
   const flush = { kind: 'custom', shape: 'flush' } as const;
-  expect(oweKinds([kill, flush, kill])).toEqual([
+  expect(requireKinds([kill, flush, kill])).toEqual([
     { kind: 'kill', origin: 'drawn' },
     { kind: 'flush', origin: 'drawn' },
   ]);
@@ -130,6 +130,6 @@ test.each([
   [true, 'default', true],
   [false, 'requested', false],
 ] as const)('a batch that is %s with a missing %s fault is %s', (valid, level, expected) => {
-  const unmet = [{ name: 'kill', level } as Obligation];
+  const unmet = [{ name: 'kill', level } as Requirement];
   expect(qualifyBatch(valid, unmet)).toEqual({ valid: expected, toothless: ['kill'] });
 });

@@ -3,10 +3,10 @@ import { joinList } from '../../base/format.ts';
 import type { NodeName } from '../../base/operation.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
 import { type Fault, type FaultReport, nameKind } from '../../nemesis/fault.ts';
-import { type Obligation, selectDecisive } from './requirement.ts';
+import { type Requirement, selectDecisive } from './requirement.ts';
 import { checkUpdateCount } from './required-updates.ts';
 
-export interface OwedFault {
+export interface RequiredFault {
   /** The kind, or the name of a custom fault. */
   readonly kind: string;
   /** If set, the fault must take effect on one of these. */
@@ -38,7 +38,7 @@ const USE_DATA_DIR =
   "keep the data in the node's dataDir, or leave the fault out with --nemesis=-power";
 const START_SERVER = 'start the server itself as the command of a node';
 
-interface Need extends Pick<Obligation, 'level' | 'remedy'> {
+interface Need extends Pick<Requirement, 'level' | 'remedy'> {
   readonly isRequested: boolean;
   readonly isSupported: boolean;
   readonly error: string | undefined;
@@ -46,30 +46,30 @@ interface Need extends Pick<Obligation, 'level' | 'remedy'> {
 
 type Shaped = Pick<Fault, 'kind' | 'shape'>;
 
-export function oweKinds(
+export function requireKinds(
   faults: readonly Shaped[],
-  origin: OwedFault['origin'] = 'drawn',
-): OwedFault[] {
+  origin: RequiredFault['origin'] = 'drawn',
+): RequiredFault[] {
   return Array.from(new Set(faults.map(nameKind)), (kind) => ({ kind, origin }));
 }
 
-/** A schedule need not use its spare faults, but it owes the kind of each one that it has injected. */
+/** A schedule need not use its spare faults, but it requires the kind of each one that it has injected. */
 export function addStartedKinds(
-  owed: readonly OwedFault[] | undefined,
+  required: readonly RequiredFault[] | undefined,
   faults: readonly {
     readonly fault: Shaped;
     readonly startNs: number | undefined;
     readonly counters: FaultReport['counters'];
   }[],
-): readonly OwedFault[] | undefined {
+): readonly RequiredFault[] | undefined {
   const started = faults.filter(
     ({ startNs, counters }) => startNs !== undefined && !counters['spared'],
   );
-  const kinds = oweKinds(
+  const kinds = requireKinds(
     started.map(({ fault }) => fault),
     'default',
   );
-  return owed?.concat(kinds.filter(({ kind }) => !owed.some((each) => each.kind === kind)));
+  return required?.concat(kinds.filter(({ kind }) => !required.some((each) => each.kind === kind)));
 }
 
 /** Accepts the faults of a run's record as well as those of its results. */
@@ -79,13 +79,13 @@ export function listEffects(
   return faults.map((each) => ({ ...each, kind: nameKind('fault' in each ? each.fault : each) }));
 }
 
-/** Returns an unmet obligation for each fault that never took effect. It is named after that fault. */
+/** Returns an unmet requirement for each fault that never took effect. It is named after that fault. */
 export function findMissingFaults(
-  owed: readonly OwedFault[],
+  required: readonly RequiredFault[],
   effects: readonly FaultEffect[],
-): Obligation[] {
-  const unmet = [...Map.groupBy(owed, nameOwed)].flatMap(([name, same]) => {
-    const own = effects.filter((effect) => matches(same[0] as OwedFault, effect));
+): Requirement[] {
+  const unmet = [...Map.groupBy(required, nameRequired)].flatMap(([name, same]) => {
+    const own = effects.filter((effect) => matches(same[0] as RequiredFault, effect));
     return hasTakenEffect(own)
       ? []
       : { name, kind: same[0]?.kind ?? name, ...describeNeed(same, own) };
@@ -114,9 +114,14 @@ export function findMissingFaults(
 }
 
 /** Returns the names of the requested faults that a schedule lacks, which therefore cannot take effect. */
-export function listUnplanned(owed: readonly OwedFault[], faults: readonly Fault[]): string[] {
+export function listUnplanned(
+  required: readonly RequiredFault[],
+  faults: readonly Fault[],
+): string[] {
   const planned = new Set(faults.map(nameKind));
-  return owed.filter(({ kind, origin }) => origin === 'named' && !planned.has(kind)).map(nameOwed);
+  return required
+    .filter(({ kind, origin }) => origin === 'named' && !planned.has(kind))
+    .map(nameRequired);
 }
 
 /**
@@ -144,7 +149,7 @@ export interface BatchVerdict {
 /** `updates` is the number that succeeded in all runs together, if their strength depends on it. */
 export function qualifyBatch(
   valid: Verdict['valid'],
-  unmet: readonly Obligation[],
+  unmet: readonly Requirement[],
   updates?: number,
 ): BatchVerdict {
   const few = valid === true && updates !== undefined ? checkUpdateCount(updates) : undefined;
@@ -155,15 +160,15 @@ export function qualifyBatch(
   };
 }
 
-function nameOwed({ kind, nodes }: OwedFault): string {
+function nameRequired({ kind, nodes }: RequiredFault): string {
   return nodes === undefined ? kind : `${kind} of ${nodes.join(' or ')}`;
 }
 
-function matches({ kind, nodes }: OwedFault, effect: FaultEffect): boolean {
+function matches({ kind, nodes }: RequiredFault, effect: FaultEffect): boolean {
   return kind === effect.kind && (nodes?.some((node) => effect.nodes?.includes(node)) ?? true);
 }
 
-function describeNeed(same: readonly OwedFault[], effects: readonly FaultEffect[]): Need {
+function describeNeed(same: readonly RequiredFault[], effects: readonly FaultEffect[]): Need {
   const unsupported = same.find((each) => each.unsupported)?.unsupported;
   const miss = effects.find(isMiss);
   const forced = effects.find(({ counters }) => counters?.['forced']);

@@ -1,6 +1,6 @@
-/** The rule that the planned faults must have hit a serving system. Each check returns an unmet obligation. */
+/** The rule that the planned faults must have hit a serving system. Each check returns an unmet requirement. */
 import { count, duration, formatSeconds, plural } from '../../base/format.ts';
-import type { Obligation } from './requirement.ts';
+import type { Requirement } from './requirement.ts';
 
 /** A time in which the system should have served its clients, and did not. */
 export interface Outage {
@@ -38,7 +38,7 @@ export function describeOutage({ fromNs, lengthMs, fault }: Outage): string {
 }
 
 /** The system would have failed the final wait for recovery if the run had ended at the start of such an outage. */
-export function checkOutage(outage: Outage | undefined): Obligation | undefined {
+export function checkOutage(outage: Outage | undefined): Requirement | undefined {
   if (outage === undefined) return undefined;
   return {
     name: 'a serving system',
@@ -50,7 +50,7 @@ export function checkOutage(outage: Outage | undefined): Obligation | undefined 
   };
 }
 
-export function checkSchedule(shortfall: ScheduleShortfall | undefined): Obligation | undefined {
+export function checkSchedule(shortfall: ScheduleShortfall | undefined): Requirement | undefined {
   if (shortfall === undefined) return undefined;
   const { omitted, idle, cause, delayMs, error } = shortfall;
   const unmet = { name: 'the schedule', level: 'default', reason: 'fault-not-applied' } as const;

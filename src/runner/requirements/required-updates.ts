@@ -1,11 +1,11 @@
 /** The rule that a run, or a batch as a whole, must have enough updates to test anything. */
 import { plural } from '../../base/format.ts';
-import type { Obligation } from './requirement.ts';
+import type { Requirement } from './requirement.ts';
 
 /** Fewer updates than this rarely expose a bug. */
 const MIN_UPDATES = 20;
 
-export function checkUpdateCount(succeeded: number): Obligation | undefined {
+export function checkUpdateCount(succeeded: number): Requirement | undefined {
   if (succeeded >= MIN_UPDATES) return undefined;
   return {
     name: 'a chance to fail',

@@ -2,9 +2,12 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Verdict } from '../../checkers/verdict.ts';
 import { prepareTest } from '../../extensions/extensions.ts';
-import { listStepEvidence, listStepObligations } from '../../extensions/steps/step-requirements.ts';
+import {
+  listStepEvidence,
+  listStepRequirements,
+} from '../../extensions/steps/step-requirements.ts';
 import { RECOVERY } from '../../extensions/test-file/recovery.ts';
-import { oweUptime } from '../../extensions/test-file/service-monitor.ts';
+import { requireUptime } from '../../extensions/test-file/service-monitor.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import { EMPTY_TALLY } from '../../search/hunt/hunt-tally.ts';
 import { conclude } from '../../search/hunt/hunt-verdict.ts';
@@ -25,7 +28,7 @@ const INVALID: Verdict = {
 const QUIET = { crashes: [], notRecovered: [], notServed: [], interrupted: false };
 const SERVICES = ['api1', 'worker', 'db'];
 const OWN = ['api1', 'api2', 'worker'];
-const STEPS = listStepObligations(
+const STEPS = listStepRequirements(
   {
     steps: {
       budgetMs: 1,
@@ -43,10 +46,10 @@ const record = (fault: Fault) => ({ fault, bitten: true, counters: {} }) as Faul
 const grade = (verdict: Verdict) =>
   verdict.valid === true && verdict.weak ? 'weak' : verdict.valid;
 
-test('a record without the evidence for any one obligation is never a plain pass', async () => {
-  const obligations = [RECOVERY, oweUptime('api1'), ...STEPS];
+test('a record without the evidence for any one requirement is never a plain pass', async () => {
+  const requirements = [RECOVERY, requireUptime('api1'), ...STEPS];
   const evidence = [
-    ...obligations.slice(0, 2).map(({ name }) => ({ name, isMet: true })),
+    ...requirements.slice(0, 2).map(({ name }) => ({ name, isMet: true })),
     ...listStepEvidence(REACH),
   ];
   const kinds = fc.subarray(['partition', 'pause', 'kill', 'messages', 'clock'], { minLength: 1 });
@@ -55,7 +58,7 @@ test('a record without the evidence for any one obligation is never a plain pass
     fc.property(requests, fc.nat(), fc.boolean(), (nemesis, seed, interrupted) => {
       const { faults: planned, owedFaults } = makePlan({ runtime: 'sim', nemesis }, seed, context);
       const faults = planned.map(record);
-      const run = { ...QUIET, interrupted, faults, obligations, evidence };
+      const run = { ...QUIET, interrupted, faults, requirements, evidence };
       const decide = (changes: object) =>
         grade(
           decideRunVerdict(
@@ -84,7 +87,7 @@ test('a record without the evidence for any one obligation is never a plain pass
   );
 });
 
-test('the default faults are planned and owed, however short the time limit is', () => {
+test('the default faults are planned and required, however short the time limit is', () => {
   const { faults, owedFaults = [] } = makePlan(
     { timeLimitS: 5, failoverS: 2, nemesis: ['classic'] },
     1,
@@ -116,16 +119,16 @@ test.each([
   });
 });
 
-test('an action is owed even if no service may be killed', () => {
+test('an action is required even if no service may be killed', () => {
   const services = { race: OWN, kill: [], reset: [], stall: [] };
-  const owed = listStepObligations(
+  const required = listStepRequirements(
     { steps: { budgetMs: 1, stallMs: 1, isAlone: false, services } },
     [],
   );
-  expect(findUnmet(owed, listStepEvidence(REACH))).toEqual([]);
-  expect(findUnmet(owed, listStepEvidence({ ...REACH, unlearnedActions: ['pay'] }))).toMatchObject([
-    { problem: 'the run left out the steps of pay' },
-  ]);
+  expect(findUnmet(required, listStepEvidence(REACH))).toEqual([]);
+  expect(
+    findUnmet(required, listStepEvidence({ ...REACH, unlearnedActions: ['pay'] })),
+  ).toMatchObject([{ problem: 'the run left out the steps of pay' }]);
 });
 
 test('each custom fault must take effect in one run of a batch', () => {

@@ -1,5 +1,5 @@
 /**
- * An *obligation* is something that a run must show before it passes. Obligations follow from the request, and evidence from
+ * A *requirement* is something that a run must show before it passes. Requirements follow from the request, and evidence from
  * the recording, so whatever a run leaves out counts against it without a rule of its own.
  */
 import { capitalize } from '../../base/format.ts';
@@ -7,8 +7,8 @@ import { given } from '../../base/given.ts';
 import type { Unknown, UnknownReason, Verdict } from '../../checkers/verdict.ts';
 import type { Doubt } from './finding.ts';
 
-export interface Obligation {
-  /** Evidence refers to the obligation by this name. */
+export interface Requirement {
+  /** Evidence refers to the requirement by this name. */
   readonly name: string;
   /**
    * If it is unmet, a `default` one makes a pass weak, and a `requested` one makes it unknown. A `premise` also makes an
@@ -16,45 +16,45 @@ export interface Obligation {
    */
   readonly level: 'default' | 'requested' | 'premise';
   readonly reason: UnknownReason;
-  /** What is missing if the obligation is unmet, and what to change. Both are clauses without a final full stop. */
+  /** What is missing if the requirement is unmet, and what to change. Both are clauses without a final full stop. */
   readonly problem: string;
   readonly remedy: string;
   readonly detail?: Unknown['detail'];
 }
 
-/** Evidence that an obligation is unmet may describe it more precisely. */
-export interface Evidence extends Partial<Pick<Obligation, 'problem' | 'remedy'>> {
+/** Evidence that a requirement is unmet may describe it more precisely. */
+export interface Evidence extends Partial<Pick<Requirement, 'problem' | 'remedy'>> {
   readonly name: string;
   readonly isMet: boolean;
 }
 
-/** The evidence may come from several runs, of which one has to meet the obligation. */
+/** The evidence may come from several runs, of which one has to meet the requirement. */
 export function findUnmet(
-  obligations: readonly Obligation[],
+  requirements: readonly Requirement[],
   evidence: readonly Evidence[],
-): Obligation[] {
+): Requirement[] {
   const byName = Map.groupBy(evidence, ({ name }) => name);
-  return obligations.flatMap((obligation) => {
-    const relevant = byName.get(obligation.name) ?? [];
+  return requirements.flatMap((requirement) => {
+    const relevant = byName.get(requirement.name) ?? [];
     if (relevant.some(({ isMet }) => isMet)) return [];
     const { problem, remedy } = relevant[0] ?? {};
-    return { ...obligation, ...given({ problem, remedy }) };
+    return { ...requirement, ...given({ problem, remedy }) };
   });
 }
 
-/** Returns the obligations that make a verdict unknown. */
+/** Returns the requirements that make a verdict unknown. */
 export function selectDecisive(
   valid: Verdict['valid'],
-  unmet: readonly Obligation[],
-): Obligation[] {
+  unmet: readonly Requirement[],
+): Requirement[] {
   if (valid === 'unknown') return [];
   return unmet.filter(({ level }) => level === 'premise' || (valid && level === 'requested'));
 }
 
-/** Explains the decisive obligations that share the reason of the first one. */
+/** Explains the decisive requirements that share the reason of the first one. */
 export function explainUnmet(
   valid: Verdict['valid'],
-  unmet: readonly Obligation[],
+  unmet: readonly Requirement[],
 ): Doubt | undefined {
   const decisive = selectDecisive(valid, unmet);
   if (decisive[0] === undefined) return undefined;
@@ -65,11 +65,11 @@ export function explainUnmet(
   return { reason, why, ...given({ detail }) };
 }
 
-export function listWeaknesses(unmet: readonly Obligation[]): string[] {
+export function listWeaknesses(unmet: readonly Requirement[]): string[] {
   return groupByRemedy(unmet).map(([problems, remedy]) => `${problems} (${remedy})`);
 }
 
-function groupByRemedy(unmet: readonly Obligation[]): [problems: string, remedy: string][] {
+function groupByRemedy(unmet: readonly Requirement[]): [problems: string, remedy: string][] {
   return Array.from(
     Map.groupBy(unmet, ({ remedy }) => remedy),
     ([remedy, group]) => [[...new Set(group.map(({ problem }) => problem))].join(', and '), remedy],

@@ -17,7 +17,7 @@ import type { FaultRecord } from './faults/fault-record.ts';
 import type { WriteOnceKeys } from '../clients/write-once.ts';
 import type { WriteTemplate } from '../clients/write-template.ts';
 import type { Phase, Progress, RunRecord } from './run-record.ts';
-import type { Evidence, Obligation } from '../requirements/requirement.ts';
+import type { Evidence, Requirement } from '../requirements/requirement.ts';
 
 export interface Injector extends Pick<System, 'undo'> {
   inject(fault: Fault, done: (report: FaultReport) => void): void;
@@ -72,7 +72,7 @@ export interface RunExtension {
   /** The work that the extension has done beside the workload's operations. */
   readonly totals?: Pick<RunRecord, 'bulkBytes' | 'maintenance'>;
   /** Returns what the run must show in order to pass. That must not depend on how far the run got. */
-  listObligations?(): readonly Obligation[];
+  listRequirements?(): readonly Requirement[];
   listEvidence?(): readonly Evidence[];
   /** Experiments on the healed system, and returns the first anomaly of the history with more evidence. */
   explain?(history: History, signal: AbortSignal): Promise<Anomaly | undefined>;

@@ -3,13 +3,13 @@ import type { OnlineProgress } from '../../checkers/online/online-checker.ts';
 import type { FoundViolation } from '../../checkers/online/online-check.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
-import type { StepCoverage } from '../../nemesis/step-coverage.ts';
+import type { DiskCoverage } from '../../nemesis/disk-coverage.ts';
 import type { FailedRead } from '../clients/final-reads.ts';
 import type { MissingNode, Reaction, SystemEvent } from '../../cluster/system.ts';
 import type { ExcusedExit, Exit } from '../../cluster/exits/assess-exit.ts';
 import type { NotRecovered } from './final/await-serving.ts';
 import type { CoverageProgress } from './faults/coverage.ts';
-import type { TourRecord } from './final/final-partitions.ts';
+import type { FinalPartitionsRecord } from './final/final-partitions.ts';
 import type { FinalWrite } from './final/final-write.ts';
 import type { WrongResponse } from './start/initial-check.ts';
 import type { FaultRecord } from './faults/fault-record.ts';
@@ -17,7 +17,7 @@ import type { MaintenanceRecord } from './faults/maintenance.ts';
 import type { TimedChange } from './monitor/node-changes.ts';
 import type { Tally } from './load/tally.ts';
 import type { UpdateCounts } from './load/count-updates.ts';
-import type { Evidence, Obligation } from '../requirements/requirement.ts';
+import type { Evidence, Requirement } from '../requirements/requirement.ts';
 import type { Outage, ScheduleShortfall } from '../requirements/required-service.ts';
 
 /** The unexpected exit of a replica, with its time. */
@@ -58,7 +58,7 @@ export type Phase =
   | 'observing'
   | 'writing'
   | 'comparing'
-  | 'touring'
+  | 'partitioning'
   | 'probing'
   | 'ending'
   | 'done';
@@ -91,11 +91,11 @@ export interface Progress {
 
 export interface RunRecord {
   readonly faults: readonly FaultRecord[];
-  /** Its partitions are not among `faults`, because they occur without a load and so meet no obligation. */
-  readonly tour?: TourRecord | undefined;
-  /** The faults that `hermes cluster` injected, which meet no obligation either. */
+  /** Its partitions are not among `faults`, because they occur without a load and so meet no requirement. */
+  readonly tour?: FinalPartitionsRecord | undefined;
+  /** The faults that `hermes cluster` injected, which meet no requirement either. */
   readonly manualFaults?: readonly FaultRecord[];
-  readonly diskSteps?: StepCoverage | undefined;
+  readonly diskSteps?: DiskCoverage | undefined;
   readonly bulkBytes?: number | undefined;
   /** The maintenance operations that ran in the background. */
   readonly maintenance?: readonly MaintenanceRecord[];
@@ -138,12 +138,12 @@ export interface RunRecord {
   /** The time from the first operation to the end of the replica comparison. */
   readonly durationNs: number;
   readonly notes: readonly string[];
-  /** The obligations of the run's extensions, and the evidence for them. */
-  readonly obligations?: readonly Obligation[];
+  /** The requirements of the run's extensions, and the evidence for them. */
+  readonly requirements?: readonly Requirement[];
   readonly evidence?: readonly Evidence[];
 }
 
-/** Lists the planned and the manual faults. Those of the tour follow the load. */
+/** Lists the planned and the manual faults. The final partitions follow the load. */
 export function listFaultsUnderLoad({ faults, manualFaults = [] }: RunRecord): FaultRecord[] {
   return [...faults, ...manualFaults];
 }

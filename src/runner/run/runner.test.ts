@@ -310,7 +310,7 @@ test.each<[string, (system: System) => void]>([
   };
   const { runRecord } = await driveMap(patient, {}, interrupt, {}, tamper);
   expect(runRecord.durationNs).toBeLessThan(atNs + 5.5e9);
-  expect(runRecord.obligations).toMatchObject([{ level: 'requested', reason: 'time' }]);
+  expect(runRecord.requirements).toMatchObject([{ level: 'requested', reason: 'time' }]);
 });
 
 test('the limit of a round leaves the final checks their whole time', async () => {
@@ -321,7 +321,7 @@ test('the limit of a round leaves the final checks their whole time', async () =
   const tamper = (system: System) => void (system.status = (_, done) => done(JOINING));
   const { runRecord } = await driveMap(patient, {}, limit, {}, tamper);
   expect(runRecord.durationNs).toBeGreaterThan(atNs + 60e9);
-  expect(runRecord.obligations).toEqual([]);
+  expect(runRecord.requirements).toEqual([]);
 });
 
 test('waits for a fault whose injection outlasts the time limit', async () => {

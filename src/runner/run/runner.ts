@@ -10,14 +10,14 @@ import { KINDS } from '../../nemesis/kinds.ts';
 import { injectWithSurge } from '../clients/surge.ts';
 import type { Access } from '../clients/updates.ts';
 import type { Workload } from '../clients/workload.ts';
-import type { Obligation } from '../requirements/requirement.ts';
+import type { Requirement } from '../requirements/requirement.ts';
 import type { Plan } from '../plan/plan.ts';
 import { ClusterMonitor, type MonitoredRun } from './monitor/cluster-monitor.ts';
 import { countUpdates } from './load/count-updates.ts';
 import { excuseDamagedNodes } from './verdict/damaged-nodes.ts';
 import { addEpisodes } from './episodes/episodes.ts';
 import { estimateRestartMs, FinalPhases } from './final/final-phases.ts';
-import { FinalTour } from './final/final-partitions.ts';
+import { FinalPartitions } from './final/final-partitions.ts';
 import { initialCheck, type WrongResponse } from './start/initial-check.ts';
 import { type ClientErrorHandler, createClientErrorHandler } from './load/client-errors.ts';
 import { Load } from './load/load.ts';
@@ -70,7 +70,7 @@ const SETTLE_NS = 200 * MS;
 /** After an interruption, the operations in flight and the final checks get this long. */
 const INTERRUPTION_NS = 5000 * MS;
 
-const FINAL_CHECKS: Obligation = {
+const FINAL_CHECKS: Requirement = {
   name: 'the final checks',
   level: 'requested',
   reason: 'time',
@@ -89,7 +89,7 @@ export class Runner {
   readonly #work: WorkPhase;
   readonly #monitor: ClusterMonitor;
   readonly #finalPhases: FinalPhases;
-  readonly #tour: FinalTour | undefined;
+  readonly #finalPartitions: FinalPartitions | undefined;
   readonly #notes: string[];
   readonly #onClientError: ClientErrorHandler;
   readonly #ended = Promise.withResolvers<RunRecord>();
@@ -153,10 +153,11 @@ export class Runner {
       sample: (line) => this.#sample(line),
       giveUp: () => this.#giveUp(),
     });
-    this.#tour = this.#nemesis.hasOtherRuns === true ? undefined : this.#createTour();
+    this.#finalPartitions =
+      this.#nemesis.hasOtherRuns === true ? undefined : this.#createFinalPartitions();
     this.#finalPhases = new FinalPhases({
       ...run,
-      tour: this.#tour,
+      tour: this.#finalPartitions,
       monitor: this.#monitor,
       enter: (phase) => this.#enter(phase),
     });
@@ -207,7 +208,7 @@ export class Runner {
       (next) => this.#heal(next),
       (next) => this.#finalPhases.awaitRecovery(next),
       (next) => this.#inspect(next),
-      (next) => this.#finalPhases.makeTour(next),
+      (next) => this.#finalPhases.runFinalPartitions(next),
       ...this.#extensions.flatMap((each) => each.conclude?.bind(each) ?? []),
       () => this.#finish(),
     ]);
@@ -283,7 +284,7 @@ export class Runner {
         ...manualFaults,
       ]),
       manualFaults,
-      tour: this.#tour?.record,
+      tour: this.#finalPartitions?.record,
       diskSteps: this.#nemesis.diskSteps,
       tally,
       ...(own === undefined && { updates: countUpdates(recorder.history.events, workload) }),
@@ -296,9 +297,9 @@ export class Runner {
       violation: this.#violation,
       deferredChecks: onlineChecker?.left ?? [],
       durationNs: clock.nowNs(),
-      obligations: [
+      requirements: [
         ...(this.#interruption === 'cut short' ? [FINAL_CHECKS] : []),
-        ...this.#extensions.flatMap((each) => each.listObligations?.() ?? []),
+        ...this.#extensions.flatMap((each) => each.listRequirements?.() ?? []),
       ],
       evidence: this.#extensions.flatMap((each) => each.listEvidence?.() ?? []),
       notes: [...this.#notes],
@@ -310,7 +311,7 @@ export class Runner {
   /** Ends the run at once, without the final reads. */
   #giveUp(): void {
     this.#work.abandon();
-    this.#tour?.abandon();
+    this.#finalPartitions?.abandon();
     this.#finish();
   }
 
@@ -349,9 +350,9 @@ export class Runner {
     });
   }
 
-  /** A run that has already found a failure needs no tour. */
-  #createTour(): FinalTour {
-    return new FinalTour({
+  /** A run that has already found a failure needs no final partitions. */
+  #createFinalPartitions(): FinalPartitions {
+    return new FinalPartitions({
       ...this.#options,
       ...this.#injector,
       clientSystem: this.#load.system,
@@ -465,7 +466,11 @@ export class Runner {
       phase: this.#phase,
       timeNs: clock.nowNs(),
       tally: this.#load.tally,
-      faults: [...records, ...this.#manualFaults.records, ...(this.#tour?.record?.faults ?? [])],
+      faults: [
+        ...records,
+        ...this.#manualFaults.records,
+        ...(this.#finalPartitions?.record?.faults ?? []),
+      ],
       coverage: coverage && addEpisodes(coverage.measure(), records),
       waiting: this.#nemesis.describeWait?.(),
       status: this.#monitor.status,

@@ -6,7 +6,7 @@ import { UserError } from '../../base/user-error.ts';
 import type { Fault } from '../../nemesis/fault.ts';
 import type { FaultSpec, Nemesis } from '../../nemesis/custom-schedule.ts';
 import { migrateFault } from '../run/results/migrate-fault.ts';
-import type { StepTrigger } from '../../nemesis/disk-steps.ts';
+import type { DiskTrigger } from '../../nemesis/disk-operations.ts';
 import { FAULT_KINDS, KINDS, shapeNames } from '../../nemesis/kinds.ts';
 import { requireName } from './module-members.ts';
 
@@ -28,7 +28,7 @@ const FAULT_MEMBERS: Members<FaultSpec> = {
   awaitsRestart: 'boolean?',
 };
 
-const TRIGGER_MEMBERS: Members<StepTrigger> = {
+const TRIGGER_MEMBERS: Members<DiskTrigger> = {
   step: 'string?',
   sameFile: 'boolean?',
   inRecovery: 'boolean?',

@@ -21,7 +21,7 @@ import { type ClusterFlags, readClusterFlags } from './cluster-flags.ts';
 import { type OpenOptions, type Deployment, resolveDeployment, withSurvey } from './deployment.ts';
 import { withNetworkRemedy } from './network-remedy.ts';
 import { guardSpace, type SpaceReserve } from '../run/load/space-guard.ts';
-import type { Obligation } from '../requirements/requirement.ts';
+import type { Requirement } from '../requirements/requirement.ts';
 import { createBackgroundMaintenance } from '../run/episodes/background-maintenance.ts';
 import { createEpisodeComparison } from '../run/episodes/episode-comparison.ts';
 import { createBulkLoad } from '../run/episodes/bulk-load.ts';
@@ -39,7 +39,7 @@ import { isUrl } from '../../cluster/target/address.ts';
 import { getSpec } from '../../cluster/target/target-spec.ts';
 import { isTemplate } from '../../cluster/target/url-target.ts';
 import type { Subject } from '../plan/subject.ts';
-import { removeKnobs } from '../plan/plan-server-settings.ts';
+import { removeServerSettings } from '../plan/plan-server-settings.ts';
 import { openRun } from '../run/start/open-run.ts';
 import type { OpenRun } from '../run/run-extension.ts';
 import type { Extension, ExtensionFactory } from './extension.ts';
@@ -53,7 +53,7 @@ export interface TestSetup {
   readonly extensions: readonly Extension[];
   readonly observeGroups?: Deployment['observeGroups'];
   /** What a run cannot show, because this setup replaces one that did not start. */
-  readonly unmet?: readonly Obligation[];
+  readonly unmet?: readonly Requirement[];
   /** Whether several runs may use one cluster, concurrently or in turn. */
   readonly isolatesRuns: boolean;
   /** Prepares another workload or mode of the same system on real nodes, without probing the runtime again. */
@@ -182,7 +182,7 @@ async function createSetup(
           {
             ...rest,
             ...given({ build: usesImages ? undefined : version }),
-            ...(predecessor && removeKnobs(plan, plan.temporaryKnobs ?? [])),
+            ...(predecessor && removeServerSettings(plan, plan.temporaryKnobs ?? [])),
           },
           { name: run, workload: workload.value, traceDir, predecessor },
         );

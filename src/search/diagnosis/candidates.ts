@@ -1,7 +1,7 @@
 /** Proposes the recipes that may reproduce a failure, and makes them more likely to fail. */
 import { hasDiskTriggers } from '../../nemesis/fault.ts';
 import { findRecoveryNs } from '../../nemesis/timing-access.ts';
-import { MAX_STEPS } from './ingredients.ts';
+import { MAX_STEPS } from './factors.ts';
 import { matchesRecipe } from './match-recipe.ts';
 import { withSteps } from './plan-trial.ts';
 import {
@@ -24,7 +24,7 @@ const MAX_OPS_PER_SECOND = 300;
 
 /**
  * Returns the candidates of an attempt, with the most promising first: single faults, adjacent pairs, no faults and all of
- * them. Crashes at disk steps are tried in their chains instead. The second attempt has more load. Later ones also last
+ * them. Crashes at disk operations are tried in their chains instead. The second attempt has more load. Later ones also last
  * longer, and add a fault that followed the violation.
  */
 export function listCandidates({ recipe, suspects, later }: CutRun, attempt: number): Recipe[] {

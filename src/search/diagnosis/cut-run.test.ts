@@ -55,7 +55,7 @@ test('takes the faults from the history, without those that had no effect', () =
   });
 });
 
-test('keeps the final tour only if the run has made it, and never as a step', () => {
+test('keeps the final partitions only if the run has made it, and never as a step', () => {
   const run = createRun(FAULTS);
   const cut = (tour: typeof FAULTS) =>
     cutRun({ ...run, plan: { ...run.plan, final: { ...run.plan.final, tour } } })[0]?.recipe;
@@ -99,7 +99,7 @@ test.each([
   expect(matchesRecipe(createCut(...recipe).recipe, createCut(...faults).recipe)).toBe(matches);
 });
 
-test('a recipe without faults matches only the failures of its own workload, and needs its knobs', () => {
+test('a recipe without faults matches only the failures of its own workload, and needs its server settings', () => {
   const { recipe } = createCut();
   const failure = createCut('kill:one n1').recipe;
   const plan = { ...failure.plan, workload: { ...failure.plan.workload, name: 'set' } };

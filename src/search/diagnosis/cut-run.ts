@@ -13,7 +13,10 @@ import type { Plan } from '../../runner/plan/plan.ts';
 import { readSteps, summarizeHandovers } from './read-steps.ts';
 import { type CutRun, listRepeated, type Recipe, type Step } from './recipe.ts';
 import { getSymptom, isInternal } from '../trials/symptom.ts';
-import { listScheduledEvents, withRecordedTour } from '../trials/recorded-final-partitions.ts';
+import {
+  listScheduledEvents,
+  withRecordedFinalPartitions,
+} from '../trials/recorded-final-partitions.ts';
 import type { FailedRun } from '../trials/failed-run.ts';
 
 export interface RunToCut extends Omit<FailedRun, 'directory'>, Pick<Recipe, 'knobs'> {
@@ -27,7 +30,7 @@ const EPISODES_MARGIN = 0.25;
 
 export function cutRun(run: RunToCut): CutRun[] {
   const { history, isDurable, knobs, logPatterns } = run;
-  const plan = withFixedLength(withRecordedTour(run.plan, history.nemesis), history);
+  const plan = withFixedLength(withRecordedFinalPartitions(run.plan, history.nemesis), history);
   const recorded = readSteps(plan, listScheduledEvents(plan, history.nemesis));
   const schedule = hasScripts(plan.faults) ? plan.faults : undefined;
   const steps = schedule === undefined ? recorded : summarizeHandovers(recorded);

@@ -38,7 +38,7 @@ export interface RecipeReport extends Counts {
   readonly again: string;
 }
 
-/** The trials of a recipe without one of its ingredients. */
+/** The trials of a recipe without one of its factors. */
 export interface Control extends Counts {
   readonly without: string;
   /** Whether the recipe was confirmed, and failed significantly more often than this control. */

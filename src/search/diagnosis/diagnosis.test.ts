@@ -10,7 +10,7 @@ import { listCandidates } from './candidates.ts';
 import { cutRun } from './cut-run.ts';
 import { Diagnosis, type RecipeRunner } from './diagnosis.ts';
 import type { DiagnosisResult } from './diagnosis-result.ts';
-import { listWeakenings } from './ingredients.ts';
+import { listWeakenings } from './factors.ts';
 import { planTrial } from './plan-trial.ts';
 import { createCut, createRun, parseFaults } from './recipe.case.ts';
 import type { CutRun, Step } from './recipe.ts';
@@ -147,7 +147,7 @@ test('gives two defects two recipes, and lists the failure that neither explains
   expect(result.unexplained).toMatchObject([{ count: 1, faults: ['pause:one'], exhausted: true }]);
 });
 
-test('weakens the fault, the workload and the knobs, but keeps the other arguments', async () => {
+test('weakens the fault, the workload and the server settings, but keeps the other arguments', async () => {
   const args = ['-c', 'a=1', '-c', 'b=1', '--sync=always'];
   const run = createRun(parseFaults('power:all n1 n2 n3'), 9, { args });
   const cuts = cutRun({ ...run, knobs: ['-c a=1', '-c b=1'] });
@@ -239,7 +239,7 @@ test('keeps what is known when it is stopped, and claims nothing', async () => {
   }
 });
 
-test('reduces crashes at disk steps to a chain that names the step', async () => {
+test('reduces crashes at disk operations to a chain that names the step', async () => {
   const changes: Partial<Fault>[] = [
     {
       due: { type: 'after', sequence: 1, recoveryNs: 1 },

@@ -1,4 +1,4 @@
-/** Decides whether a recipe explains a failure, which means that the run had all of its ingredients before it failed. */
+/** Decides whether a recipe explains a failure, which means that the run had all of its factors before it failed. */
 import { killsNodes } from '../../nemesis/constraints.ts';
 import { findCommonNode, listRepeated, type Recipe, type Step } from './recipe.ts';
 import { isInternal } from '../trials/symptom.ts';
@@ -19,7 +19,7 @@ export function matchesRecipe(recipe: Recipe, cut: Recipe): boolean {
     (recipe.plan.mode?.name === cut.plan.mode?.name || isInternal(recipe.symptom)) &&
     hasOperations &&
     (recipe.plan.workload.payloads === undefined || cut.plan.workload.payloads !== undefined) &&
-    recipe.knobs.every((knob) => cut.knobs.includes(knob)) &&
+    recipe.knobs.every((serverSetting) => cut.knobs.includes(serverSetting)) &&
     needed.every((step) => cut.steps.some((other) => covers(other, step))) &&
     containsSequence(cut.steps, listRepeated(needed))
   );

@@ -116,7 +116,7 @@ test('the trial of a run with handovers keeps them all, and loses a shape of fau
   expect(listKinds(recipe.steps.slice(1))).toEqual([]);
 });
 
-test('the trial of a run that ended by coverage has a fixed length, and treats a crash after a write as an ingredient', () => {
+test('the trial of a run that ended by coverage has a fixed length, and treats a crash after a write as a factor', () => {
   const [delay, partition, kill, crash] = parseFaults(
     'link:delay n1',
     'partition:majority n1',

@@ -23,7 +23,7 @@ export interface Recipe {
   readonly peers: readonly (readonly NodeName[])[];
   /** Whether a killed node must copy the data again before the next fault, because it may not keep it on disk. */
   readonly isVolatile: boolean;
-  /** The knobs that the plan sets. Other server arguments may affect the guarantees, so they are never removed. */
+  /** The server settings that the plan sets. Other server arguments may affect the guarantees, so they are never removed. */
   readonly knobs: readonly string[];
   /** The operations of the workload that the evidence did not cite. */
   readonly uncited: readonly OpName[];

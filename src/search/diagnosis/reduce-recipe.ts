@@ -1,6 +1,6 @@
 /** Finds a recipe for one failure, weakens it, and confirms it with new trials and controls. */
 import { listStronger } from './candidates.ts';
-import { listControls, listWeakenings, MAX_STEPS } from './ingredients.ts';
+import { listControls, listWeakenings, MAX_STEPS } from './factors.ts';
 import { type Recipe, withDuration } from './recipe.ts';
 import { nameSequence } from './recipe-text.ts';
 import { type BatchOptions, runBatch, runUntilFailure, Sample } from '../trials/run-batch.ts';

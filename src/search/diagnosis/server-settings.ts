@@ -1,13 +1,13 @@
-/** Relates the knobs that a system declares to the arguments and options of a run. */
-import { formatKnob, type Knobs } from '../../runner/plan/plan-server-settings.ts';
+/** Relates the server settings that a system declares to the arguments and options of a run. */
+import { formatServerSetting, type Knobs } from '../../runner/plan/plan-server-settings.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 
-/** Returns the values of the knobs that the request has set. A value that is part of a longer one does not count. */
-export function listKnobs(request: PlanRequest, knobs: Knobs): string[] {
+/** Returns the values of the server settings that the request has set. A value that is part of a longer one does not count. */
+export function listServerSettings(request: PlanRequest, serverSettings: Knobs): string[] {
   const words = ` ${[...(request.args ?? []), ...(request.options ?? [])].join(' ')} `;
-  return Object.values(knobs).flatMap((values) =>
+  return Object.values(serverSettings).flatMap((values) =>
     values
-      .map(formatKnob)
+      .map(formatServerSetting)
       .filter((setting) => words.includes(` ${setting} `))
       .toSorted((a, b) => b.length - a.length)
       .slice(0, 1),

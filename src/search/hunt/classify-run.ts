@@ -79,7 +79,7 @@ export const SUSPECT_REASONS: ReadonlySet<UnknownReason> = new Set([
 ]);
 
 export interface RunContext {
-  /** The knob values that the hunt chose for this round, as server arguments or protocol options. */
+  /** The server setting values that the hunt chose for this round, as server arguments or protocol options. */
   readonly knobs: readonly string[];
   /** The signatures of `--known`. */
   readonly known: readonly string[];

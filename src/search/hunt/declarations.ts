@@ -1,29 +1,30 @@
 /** Lists what a target declares, and finds the declarations that the runs of a hunt have not tested. */
 import { joinList } from '../../base/format.ts';
-import { formatKnob } from '../../runner/plan/plan-server-settings.ts';
+import { formatServerSetting } from '../../runner/plan/plan-server-settings.ts';
 import type { SearchSpace } from './draw-request.ts';
-import { isHeavy } from './heavy-load.ts';
+import { hasLargeValues } from './large-value-load.ts';
 import type { Coverage, Declaration } from './hunt-result.ts';
 
 /** Leaves out what the user's flags rule out, because a longer hunt would not test that either. */
 export function listDeclarations(space: SearchSpace): Declaration[] {
-  const { fixed, heavy = [] } = space;
-  // Heavy rounds have their own workloads and faults, and the default settings.
-  const isAlwaysHeavy = isHeavy(fixed) && heavy.length > 0 && !space.simulated;
-  const workloads = isAlwaysHeavy ? heavy : space.workloads;
+  const { fixed, largeValueWorkloads = [] } = space;
+  // Large-value rounds have their own workloads and faults, and the default settings.
+  const alwaysHasLargeValues =
+    hasLargeValues(fixed) && largeValueWorkloads.length > 0 && !space.simulated;
+  const workloads = alwaysHasLargeValues ? largeValueWorkloads : space.workloads;
   const modes = workloads.flatMap((each) => each.modes.flatMap(({ name }) => name ?? []));
   const names = workloads.map(({ name }) => name);
   return [
-    ...(isAlwaysHeavy ? [] : [...listKnobs(space), ...listFaults(space)]),
+    ...(alwaysHasLargeValues ? [] : [...listServerSettings(space), ...listFaults(space)]),
     ...listAlternatives('mode', [...new Set(modes)]),
     ...listAlternatives('workload', names),
   ];
 }
 
 /** A run is too short to reach a mild value, so only the most extreme one counts. */
-function listKnobs({ knobs }: SearchSpace): Declaration[] {
+function listServerSettings({ knobs }: SearchSpace): Declaration[] {
   return Object.entries(knobs).flatMap(([name, [extreme = {}]]): Declaration[] => {
-    const setting = formatKnob(extreme);
+    const setting = formatServerSetting(extreme);
     return setting === '' ? [] : [{ category: 'knob', name, feature: ['knob', setting] }];
   });
 }

@@ -1,4 +1,4 @@
-/** Draws the `--nemesis` of a run of a hunt. Most real runs repeat the handovers of a plain run, with other faults. */
+/** Draws the `--nemesis` of a run of a hunt. Most real runs repeat the handovers of a default run, with other faults. */
 import type { Random } from '../../base/random.ts';
 import { splitNemesis } from '../../nemesis/nemesis.ts';
 import { MAINTENANCE } from '../../nemesis/presets.ts';
@@ -10,7 +10,7 @@ export interface FaultSpace {
   readonly simulated: boolean;
   /** Whether a plain `hermes fuzz` with the hunt's flags has handovers. */
   readonly hasHandovers: boolean;
-  /** The cluster sizes for runs with disk steps, if the system is durable and its disks can be mounted. */
+  /** The cluster sizes for runs with disk operations, if the system is durable and its disks can be mounted. */
   readonly steps?: { readonly nodeCounts: readonly number[] };
   /** The maintenance operations that faults may interrupt. */
   readonly maintenance?: readonly string[];
@@ -26,12 +26,12 @@ export interface ToleratedFaults {
 /** An empty list stands for a request without `--nemesis`, so that it can be fixed like any other value. */
 export const PLAIN: Words = [];
 const NO_FAULTS: Words = ['none'];
-export const DISK_STEPS: Words = ['steps'];
+export const DISK_CRASHES: Words = ['steps'];
 /** Crashes of one node whose disk is slow, so that each recovery finds unsynced data and is followed by another crash. */
 export const REPEATED_CRASHES: Words = ['combined', 'kill', 'power', 'disk:slow'];
 /**
  * These runs have only episodes, and few kinds to begin with, which leaves the most time for the scripted ones. The first
- * has crashes at disk steps, the second crashes under large values, the third disk errors in a maintenance operation, and the
+ * has crashes at disk operations, the second crashes under large values, the third disk errors in a maintenance operation, and the
  * last every other catch-up.
  */
 export const SCRIPTED: readonly Words[] = [
@@ -60,7 +60,7 @@ export function drawNemesis(source: Random, space: FaultSpace, mode: ToleratedFa
   ];
   if (hasHandovers(words, space) && source.chance(3, 4)) return words;
   // A crash in a recovery exposes unsynced data, and the handovers leave little time for such crashes.
-  const crashes = [DISK_STEPS, REPEATED_CRASHES].filter((each) => tolerates(mode, each, space));
+  const crashes = [DISK_CRASHES, REPEATED_CRASHES].filter((each) => tolerates(mode, each, space));
   return source.pick([[source.pick(['fitted', 'sweep']), ...words], ...crashes]);
 }
 
@@ -76,7 +76,7 @@ export function selectPlain({ faults }: ToleratedFaults): Words {
 }
 
 export function tolerates({ faults }: ToleratedFaults, words: Words, space: FaultSpace): boolean {
-  if (words === DISK_STEPS) return space.steps !== undefined && faults.includes('kill');
+  if (words === DISK_CRASHES) return space.steps !== undefined && faults.includes('kill');
   return words.slice(1).every((word) => faults.includes(getKind(word)));
 }
 

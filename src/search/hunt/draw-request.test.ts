@@ -15,7 +15,7 @@ import { resolveSubject } from '../../runner/setup/resolve-subject.ts';
 import type { TestSetup } from '../../runner/setup/test-setup.ts';
 import { loadWorkload, TARGETS } from '../../runner/setup/user-modules.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
-import { listKnobs } from '../diagnosis/server-settings.ts';
+import { listServerSettings } from '../diagnosis/server-settings.ts';
 import { listDeclarations } from './declarations.ts';
 import { drawRequest, type SearchSpace } from './draw-request.ts';
 import {
@@ -27,7 +27,7 @@ import {
   withoutDiskFaults,
 } from './draw-round.ts';
 import { listFirstRounds } from './first-rounds.ts';
-import { isHeavy } from './heavy-load.ts';
+import { hasLargeValues } from './large-value-load.ts';
 import { surveySystem } from './search-space.ts';
 import { createSqlExtension } from '../../extensions/sql/extension.ts';
 
@@ -109,7 +109,7 @@ test('even a reset connection can cause a failover of Redis, so only one of its 
   });
 });
 
-test("the user's flags stay fixed, and replace the knobs that they set", async () => {
+test("the user's flags stay fixed, and replace the server settings that they set", async () => {
   const fixed = {
     system: 'etcd',
     workload: 'watch',
@@ -263,7 +263,7 @@ describe.each(['etcd', 'postgres', 'nats'])('the rounds of %s', (system) => {
   });
 
   test.each([true, false])(
-    'start their faults with a plain run that has the extreme knobs (shared: %s)',
+    'start their faults with a default run that has the extreme server settings (shared: %s)',
     async (isolatesRuns) => {
       const { space } = await draw({ system }, 0);
       const rounds = listFirstRounds(1, { ...space, isolatesRuns });
@@ -374,7 +374,7 @@ test('a steered workload drives the handovers that others share', async () => {
   expect([...steered]).toEqual([true]);
 });
 
-test('a simulated hunt has plain runs, and the workload crud', async () => {
+test('a simulated hunt has default runs, and the workload crud', async () => {
   const { runs } = await draw({ protocol: 'raft' }, 100, { runtime: 'sim' });
   const plain = runs.filter(({ plan }) => hasHandovers(plan.faults));
   expect(plain.length).toBeGreaterThan(2);
@@ -405,7 +405,7 @@ test.each<[PlanRequest, string, boolean]>([
   expect(plans.some(({ faults }) => faults.some(({ kind }) => kind === 'member'))).toBe(expected);
 });
 
-test('without partitions, the first rounds still have the knobs and change the membership', async () => {
+test('without partitions, the first rounds still have the server settings and change the membership', async () => {
   const capabilities = fromKeys(FAULT_KINDS, (kind) => kind !== 'partition' || 'not supported');
   const { space } = await draw({ system: 'etcd' }, 0, { capabilities });
   const [plain, second] = listFirstRounds(1, space)
@@ -428,18 +428,25 @@ test.each<[PlanRequest, string[]]>([
   expect([...new Set(listDeclarations(space).map(({ category }) => category))]).toEqual(categories);
 });
 
-test.each(TARGETS)('the first rounds of %s use each knob, mode and workload', async (system) => {
-  const { space } = await draw({ system }, 0);
-  const requests = listFirstRounds(1, space).flat();
-  const used = new Set(
-    requests.flatMap((each) => [each.mode, each.workload, ...listKnobs(each, space.knobs)]),
-  );
-  const names = listDeclarations(space).flatMap(({ feature: [kind, name] }) =>
-    kind === 'fault' || kind === 'trigger' ? [] : name,
-  );
-  expect(names.length).toBeGreaterThan(0);
-  expect(names.filter((name) => !used.has(name))).toEqual([]);
-});
+test.each(TARGETS)(
+  'the first rounds of %s use each server setting, mode and workload',
+  async (system) => {
+    const { space } = await draw({ system }, 0);
+    const requests = listFirstRounds(1, space).flat();
+    const used = new Set(
+      requests.flatMap((each) => [
+        each.mode,
+        each.workload,
+        ...listServerSettings(each, space.knobs),
+      ]),
+    );
+    const names = listDeclarations(space).flatMap(({ feature: [kind, name] }) =>
+      kind === 'fault' || kind === 'trigger' ? [] : name,
+    );
+    expect(names.length).toBeGreaterThan(0);
+    expect(names.filter((name) => !used.has(name))).toEqual([]);
+  },
+);
 
 test('every round of a hunt with named kinds has their handovers', async () => {
   const nemesis = ['partition', 'kill'];
@@ -451,7 +458,7 @@ test('every round of a hunt with named kinds has their handovers', async () => {
 });
 
 test.each<PlanRequest>([{}, { nemesis: ['partition,kill'] }])(
-  'no plan adds knobs to those of its round, with %j',
+  'no plan adds server settings to those of its round, with %j',
   async (flags) => {
     const { space, context } = await draw({ system: 'etcd', workload: 'rmw', ...flags }, 0);
     const drawn = Array.from({ length: 20 }, (_, seed) => drawRound(seed, space));
@@ -460,7 +467,7 @@ test.each<PlanRequest>([{}, { nemesis: ['partition,kill'] }])(
   },
 );
 
-test('most runs have the knob that shortens the failover, and some have the default', async () => {
+test('most runs have the server setting that shortens the failover, and some have the default', async () => {
   const { space } = await draw({ system: 'etcd' }, 0);
   const drawn = Array.from({ length: 200 }, (_, seed) => drawRequest(seed, space));
   const short = drawn.filter(({ args }) => args?.includes('--election-timeout=500'));
@@ -472,7 +479,7 @@ test('--no-knobs keeps the default settings in every round', async () => {
   expect((await draw({ system: 'etcd', knobs: false }, 0)).space.knobs).toEqual({});
 });
 
-test('the first rounds follow store-wide operations, and repeat crashes with and without knobs', async () => {
+test('the first rounds follow store-wide operations, and repeat crashes with and without server settings', async () => {
   const args = ['--snapshot-count=77'];
   const { space, context } = await draw({ system: 'etcd', args }, 0);
   const firsts = listFirstRounds(1, space)
@@ -541,7 +548,7 @@ test('a round without disk faults has every other kind', async () => {
       Array.from({ length: 300 }, (_, seed) =>
         makePlan(change(drawRound(seed, space))[0], seed, { ...context, workload }),
       )
-        // The rounds with every default kind repeat the plain run.
+        // The rounds with every default kind repeat the default run.
         .filter(
           ({ nemesis }) =>
             !['partition', 'pause', 'kill'].every((kind) => nemesis.includes(kind)) ||
@@ -568,7 +575,7 @@ test.each([
   expect(['maintenance', 'steps'].filter((word) => words.has(word))).toEqual(expected);
 });
 
-describe('heavy rounds', () => {
+describe('large-value rounds', () => {
   test.each(TARGETS)('of %s are bounded, and have no caveat', async (system) => {
     const { space, context } = await draw({ system, valueBytes: 200_000 }, 0);
     for (const [seed, round] of listRounds(space, 20).entries()) {
@@ -589,7 +596,7 @@ describe('heavy rounds', () => {
     [{ rate: 'max' }, 'netns', false],
   ])('with %j on %s: %s', async (flags, runtime, expected) => {
     const { space } = await draw({ system: 'etcd', ...flags }, 0, { runtime });
-    expect(listRounds(space, 20).flat().some(isHeavy)).toBe(expected);
+    expect(listRounds(space, 20).flat().some(hasLargeValues)).toBe(expected);
   });
 
   test('do not fill a running store with many values of a moderate size', async () => {

@@ -5,11 +5,15 @@
  */
 import { given } from '../../base/given.ts';
 import { type Random, random } from '../../base/random.ts';
-import { applyKnobs, drawKnobs, type Knobs } from '../../runner/plan/plan-server-settings.ts';
-import type { PlanRequest } from '../../runner/plan/plan-request.ts';
-import type { KnobSetting } from '../../runner/plan/subject.ts';
 import {
-  DISK_STEPS,
+  applyServerSettings,
+  drawServerSettings,
+  type Knobs,
+} from '../../runner/plan/plan-server-settings.ts';
+import type { PlanRequest } from '../../runner/plan/plan-request.ts';
+import type { ServerSetting } from '../../runner/plan/subject.ts';
+import {
+  DISK_CRASHES,
   drawNemesis,
   EPISODE_PRESETS,
   type FaultSpace,
@@ -37,8 +41,8 @@ export interface SearchSpace extends FaultSpace {
   readonly nodeCounts: readonly number[];
   readonly workloads: readonly WorkloadChoice[];
   readonly knobs: Knobs;
-  /** The workloads of heavy rounds, if the hunt has any. */
-  readonly heavy?: readonly WorkloadChoice[];
+  /** The workloads of large-value rounds, if the hunt has any. */
+  readonly largeValueWorkloads?: readonly WorkloadChoice[];
   readonly test?: TestSpace;
   /** The default kinds of faults, if the hunt runs a suite on its own. */
   readonly suiteFaults?: readonly string[];
@@ -93,8 +97,8 @@ const LOADS: Readonly<Record<'simulated' | 'real', Record<'handovers' | 'others'
 const SCRIPTED_LOAD: Load = { failovers: [24, 30], rates: [20, 80] };
 const SIMULATED_BURST_RATES: readonly number[] = [50, 100];
 
-/** A run sets few, half or all of the knobs. */
-const KNOB_QUARTERS: readonly number[] = [1, 2, 4, 4];
+/** A run sets few, half or all of the server settings. */
+const SERVER_SETTING_QUARTERS: readonly number[] = [1, 2, 4, 4];
 /** In a shorter round, the clients of several workloads spend most of their time connecting. */
 const MIN_SHARED_ROUND_S = 15;
 /** A system that fails over faster than this gains nothing from adaptive faults. */
@@ -110,11 +114,13 @@ export function drawRequest(seed: number, space: SearchSpace): PlanRequest {
   const mode = drawMode(source.split('mode'), workload.modes, simulated);
   const nemesis = fixed.nemesis ?? drawNemesis(source.split('faults'), space, mode);
   const mix = fixed.mix ?? drawMix(source.split('mix'), workload.mix);
-  const hasSteps = namesAny(nemesis, DISK_STEPS);
+  const hasSteps = namesAny(nemesis, DISK_CRASHES);
   const repeatsCrashes = !simulated && (hasSteps || namesAny(nemesis, ['combined']));
   // A follower needs a snapshot only if its peers take them often.
   const isExtreme = !simulated && isScripted(nemesis) && source.split('extreme').chance(3, 4);
-  const knobs = isExtreme ? listExtremeKnobs(space) : drawSettings(source, space, repeatsCrashes);
+  const knobs = isExtreme
+    ? listExtremeSettings(space)
+    : drawSettings(source, space, repeatsCrashes);
   const settings = configure(knobs, fixed);
   // No other workload shares the cluster of a store-wide operation, so half of its runs aim their faults at it.
   const mayAim =
@@ -149,10 +155,14 @@ export function drawRequest(seed: number, space: SearchSpace): PlanRequest {
   return given({ ...drawn, ...given(fixed), ...settings, ...words });
 }
 
-function drawSettings(source: Random, space: SearchSpace, repeatsCrashes: boolean): KnobSetting[] {
+function drawSettings(
+  source: Random,
+  space: SearchSpace,
+  repeatsCrashes: boolean,
+): ServerSetting[] {
   // Frequent snapshots replace what a recovery left unsynced, so half of the repeated crashes have the default settings.
   const knobs = repeatsCrashes && source.split('defaults').chance(1, 2) ? {} : space.knobs;
-  const drawn = drawKnobs(source.split('knobs'), knobs, KNOB_QUARTERS);
+  const drawn = drawServerSettings(source.split('knobs'), knobs, SERVER_SETTING_QUARTERS);
   // The faults are timed by the failover, so a shorter one gives more of them in the same time.
   const faster = Object.values(space.knobs)
     .filter((values) => !values.some((value) => drawn.includes(value)))
@@ -161,13 +171,13 @@ function drawSettings(source: Random, space: SearchSpace, repeatsCrashes: boolea
   return faster && source.split('failover').chance(3, 4) ? [...drawn, faster] : drawn;
 }
 
-export function listExtremeKnobs({ knobs }: SearchSpace): KnobSetting[] {
+export function listExtremeSettings({ knobs }: SearchSpace): ServerSetting[] {
   return Object.values(knobs).flatMap((values) => values.slice(0, 1));
 }
 
-/** The hunt identifies clusters and the ingredients of recipes by the request, so the plan must add no knobs to it. */
-export function configure(knobs: readonly KnobSetting[], fixed: PlanRequest): PlanRequest {
-  return { ...applyKnobs(knobs, fixed), knobs: false };
+/** The hunt identifies clusters and the factors of recipes by the request, so the plan must add no server settings to it. */
+export function configure(knobs: readonly ServerSetting[], fixed: PlanRequest): PlanRequest {
+  return { ...applyServerSettings(knobs, fixed), knobs: false };
 }
 
 /** Returns the operations that a `--mix` names. */

@@ -6,7 +6,7 @@ import { given } from '../../base/given.ts';
 import { random } from '../../base/random.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import {
-  DISK_STEPS,
+  DISK_CRASHES,
   getKind,
   hasHandovers,
   isScripted,
@@ -22,7 +22,7 @@ import {
   type SearchSpace,
   type WorkloadChoice,
 } from './draw-request.ts';
-import { drawHeavyLoad, isHeavy } from './heavy-load.ts';
+import { drawLargeValueLoad, hasLargeValues } from './large-value-load.ts';
 
 export type Round = readonly [PlanRequest, ...PlanRequest[]];
 
@@ -31,16 +31,17 @@ const MAX_RUNS = 8;
 /** The operations per second of each run but the first. A higher rate would leave processor time for fewer clusters. */
 const OTHER_RATE = 10;
 /** Size matters most when a node recovers its data or catches up, and other faults could make that too slow. */
-const HEAVY_KINDS = [...PLAIN_KINDS, 'power'];
+const LARGE_VALUE_KINDS = [...PLAIN_KINDS, 'power'];
 const DISK_KINDS = ['power', 'disk', 'corrupt'];
 
 /** Draws a round at random. With `previous`, it keeps the settings of that run's cluster. It is a pure function. */
 export function drawRound(seed: number, space: SearchSpace, previous?: PlanRequest): Round {
   if (hasSingleRuns(space)) return [drawRequest(seed, space)];
   const source = random(seed).split('round');
-  const wantsHeavy = isHeavy(space.fixed) || (previous === undefined && source.chance(1, 6));
-  const heavy = wantsHeavy ? drawHeavyRound(seed, space) : undefined;
-  if (heavy !== undefined) return heavy;
+  const wantsLargeValues =
+    hasLargeValues(space.fixed) || (previous === undefined && source.chance(1, 6));
+  const largeValueWorkloads = wantsLargeValues ? drawLargeValueRound(seed, space) : undefined;
+  if (largeValueWorkloads !== undefined) return largeValueWorkloads;
   const cluster = previous === undefined ? space : onCluster(space, previous);
   const drawn = drawRequest(seed, cluster);
   // A handover ends as soon as the first run has served a read and an update, and only that run writes large values.
@@ -49,7 +50,7 @@ export function drawRound(seed: number, space: SearchSpace, previous?: PlanReque
   const [first, ...others]: Round = mustRunAlone(drawn, space)
     ? [drawn]
     : drawSharedRound(seed, cluster, isSteered);
-  const isSingleNode = first.nodes === 1 && namesAny(first.nemesis ?? PLAIN, DISK_STEPS);
+  const isSingleNode = first.nodes === 1 && namesAny(first.nemesis ?? PLAIN, DISK_CRASHES);
   return [isSingleNode && source.chance(3, 4) ? favourReads(first, space) : first, ...others];
 }
 
@@ -97,19 +98,19 @@ export function drawSharedRound(seed: number, space: SearchSpace, isSteered: boo
 }
 
 /** Draws a round with large values. It has a single run, which uses the whole budget of data. */
-export function drawHeavyRound(seed: number, space: SearchSpace): Round | undefined {
-  const { workloads } = withFlags({ ...space, workloads: space.heavy ?? [] }, {});
+export function drawLargeValueRound(seed: number, space: SearchSpace): Round | undefined {
+  const { workloads } = withFlags({ ...space, workloads: space.largeValueWorkloads ?? [] }, {});
   if (workloads.length === 0) return undefined;
   const source = random(seed).split('heavy round');
   const workload = drawWorkload(source, workloads);
   const modes = workload.modes.map((mode) => ({
     ...mode,
-    faults: mode.faults.filter((kind) => HEAVY_KINDS.includes(kind)),
+    faults: mode.faults.filter((kind) => LARGE_VALUE_KINDS.includes(kind)),
     scripted: [],
   }));
-  // Large values cause snapshots and log rotation by themselves, and a knob could make every write copy all the data.
+  // Large values cause snapshots and log rotation by themselves, and a server setting could make every write copy all the data.
   const cluster = { ...space, workloads: [{ ...workload, modes }], knobs: {}, maintenance: [] };
-  return [drawRequest(seed, withFlags(cluster, drawHeavyLoad(source, workload, space.fixed)))];
+  return [drawRequest(seed, withFlags(cluster, drawLargeValueLoad(source, workload, space.fixed)))];
 }
 
 /**

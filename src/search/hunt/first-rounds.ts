@@ -3,9 +3,9 @@ import { given } from '../../base/given.ts';
 import { random } from '../../base/random.ts';
 import { MAINTENANCE } from '../../nemesis/presets.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
-import type { KnobSetting } from '../../runner/plan/subject.ts';
+import type { ServerSetting } from '../../runner/plan/subject.ts';
 import {
-  DISK_STEPS,
+  DISK_CRASHES,
   REPEATED_CRASHES,
   selectPlain,
   tolerates,
@@ -14,12 +14,12 @@ import {
 import {
   configure,
   drawRequest,
-  listExtremeKnobs,
+  listExtremeSettings,
   type ModeChoice,
   type SearchSpace,
 } from './draw-request.ts';
 import {
-  drawHeavyRound,
+  drawLargeValueRound,
   drawSharedRound,
   hasSingleRuns,
   mustRunAlone,
@@ -29,7 +29,7 @@ import {
 } from './draw-round.ts';
 import { listFirstSuiteRequests } from './draw-suite.ts';
 import { listFirstTestRequests } from './draw-test.ts';
-import { HEAVY_SIZES, isHeavy } from './heavy-load.ts';
+import { LARGE_VALUE_SIZES, hasLargeValues } from './large-value-load.ts';
 
 /** This limit keeps a round below the 100 connections that many servers allow by default. */
 const MAX_CONTENDED_RUNS = 4;
@@ -55,7 +55,8 @@ export function listFirstRounds(seed: number, space: SearchSpace): Round[] {
   const { fixed, suiteFaults, test } = space;
   if (suiteFaults) return listFirstSuiteRequests(fixed, suiteFaults).map((request) => [request]);
   if (test) return listFirstTestRequests(fixed, test).map((request) => [request]);
-  if (hasSingleRuns(space) || (isHeavy(fixed) && space.heavy?.length)) return [];
+  if (hasSingleRuns(space) || (hasLargeValues(fixed) && space.largeValueWorkloads?.length))
+    return [];
   if (fixed.nemesis?.includes('none') === false) return listPlainRounds(space);
   const all = space.workloads.flatMap((each) => each.modes);
   const [mode, ...others] = new Map(all.map((each) => [each.name, each])).values();
@@ -86,18 +87,18 @@ function listContendedRounds(space: SearchSpace, modeCount: number): Round[] {
   return [...groups, ...alone.map((request) => [request])] as unknown as Round[];
 }
 
-/** Returns the run of `hermes fuzz` with extreme knobs. It has the cluster to itself, which its final tour needs. */
+/** Returns the run of `hermes fuzz` with extreme server settings. It has the cluster to itself, which its final partitions need. */
 function listPlainRounds(space: SearchSpace): Round[] {
   const { fixed, workloads, plainWorkload: workload } = space;
   const mode = workloads.find(({ name }) => name === workload)?.modes[0];
   if (!mode?.faults.length) return [];
   const words = fixed.nemesis ?? selectPlain(mode);
-  // A plain run tests the system as it is, so it has no knob that selects a variant of the protocol.
+  // A default run tests the system as it is, so it has no server setting that selects a variant of the protocol.
   const settings = configure(
-    listExtremeKnobs(space).filter(({ isVariant }) => !isVariant),
+    listExtremeSettings(space).filter(({ isVariant }) => !isVariant),
     fixed,
   );
-  // A round has a fixed budget, so it does not end by coverage. A knob may have shortened the failover.
+  // A round has a fixed budget, so it does not end by coverage. A server setting may have shortened the failover.
   const { failoverS = space.failoverMs / 1000 } = settings;
   const timeLimitS = Math.max(MIN_PLAIN_S, Math.ceil(PLAIN_FAILOVERS * failoverS));
   const plain = { workload, nemesis: words.length > 0 ? words : undefined, ...settings };
@@ -107,7 +108,7 @@ function listPlainRounds(space: SearchSpace): Round[] {
 }
 
 /**
- * Most of these rounds have the most extreme value of every knob, to reach rare code. The crashes also run with the
+ * Most of these rounds have the most extreme value of every server setting, to reach rare code. The crashes also run with the
  * default settings, because frequent snapshots replace what a recovery left unsynced.
  */
 function listFaultRounds(
@@ -117,9 +118,15 @@ function listFaultRounds(
   otherModes: readonly ModeChoice[],
 ): Round[] {
   const seeds = random(seed);
-  const withKnobs = (knobs: readonly KnobSetting[], nodes = space.nodeCounts[0]): SearchSpace =>
-    onCluster(space, { ...configure(knobs, space.fixed), ...given({ mode: mode.name, nodes }) });
-  const extreme = withKnobs(listExtremeKnobs(space));
+  const withServerSettings = (
+    serverSettings: readonly ServerSetting[],
+    nodes = space.nodeCounts[0],
+  ): SearchSpace =>
+    onCluster(space, {
+      ...configure(serverSettings, space.fixed),
+      ...given({ mode: mode.name, nodes }),
+    });
+  const extreme = withServerSettings(listExtremeSettings(space));
   const draw = (cluster: SearchSpace, nemesis: Words): Round[] => [
     drawSharedRound(seeds.next(), withFlags(cluster, { nemesis }), true),
   ];
@@ -137,26 +144,30 @@ function listFaultRounds(
     return [[drawRequest(seeds.next(), withFlags({ ...extreme, workloads: [workload] }, flags))]];
   });
   // Two followers can lag only in a cluster of five.
-  const largest = withKnobs(listExtremeKnobs(space), space.nodeCounts.at(-1));
+  const largest = withServerSettings(listExtremeSettings(space), space.nodeCounts.at(-1));
   const scripted = (mode.scripted ?? []).flatMap((words) =>
     draw(words.includes('restart') ? largest : extreme, words),
   );
   const stepSizes = space.steps?.nodeCounts.length ? space.steps.nodeCounts : [undefined];
-  const steps = tolerates(mode, DISK_STEPS, space) ? stepSizes : [];
-  const crashes = Object.keys(space.knobs).length > 0 ? [withKnobs([]), extreme] : [extreme];
-  const large = { valueBytes: HEAVY_SIZES[0], nemesis: selectPlain(mode) };
-  const heavy = drawHeavyRound(seeds.next(), withFlags(withKnobs([]), large));
+  const steps = tolerates(mode, DISK_CRASHES, space) ? stepSizes : [];
+  const crashes =
+    Object.keys(space.knobs).length > 0 ? [withServerSettings([]), extreme] : [extreme];
+  const large = { valueBytes: LARGE_VALUE_SIZES[0], nemesis: selectPlain(mode) };
+  const largeValueWorkloads = drawLargeValueRound(
+    seeds.next(),
+    withFlags(withServerSettings([]), large),
+  );
   return [
     ...(isFast
       ? draw(withFlags(extreme, { timeLimitS }), kinds)
       : draw(extreme, ['sweep', ...kinds])),
     ...scripted,
     ...aimed,
-    ...steps.flatMap((nodes) => draw(withKnobs([], nodes), DISK_STEPS)),
+    ...steps.flatMap((nodes) => draw(withServerSettings([], nodes), DISK_CRASHES)),
     ...(tolerates(mode, REPEATED_CRASHES, space) ? crashes : []).flatMap((each) =>
       draw(each, REPEATED_CRASHES),
     ),
-    ...(heavy ? [heavy] : []),
+    ...(largeValueWorkloads ? [largeValueWorkloads] : []),
     ...otherModes.flatMap((each) => draw(withFlags(space, { mode: each.name }), selectPlain(each))),
   ];
 }

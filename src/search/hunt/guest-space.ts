@@ -1,15 +1,15 @@
 /** Narrows the search of an exact hunt, in which every choice of server settings needs its own snapshot. */
 import { given } from '../../base/given.ts';
 import type { Random } from '../../base/random.ts';
-import type { KnobSetting } from '../../runner/plan/subject.ts';
+import type { ServerSetting } from '../../runner/plan/subject.ts';
 import type { SearchSpace } from './draw-request.ts';
 
 /** Leaves one cluster size and three choices of settings: the defaults, the most extreme values, and a random half. */
 export function limitToGuests(space: SearchSpace, source: Random): SearchSpace {
-  const knobs = Object.values(space.knobs);
+  const serverSettings = Object.values(space.knobs);
   const choices = [
-    knobs.flatMap((values) => values.slice(0, 1)),
-    knobs.filter(() => source.chance(1, 2)).map((values) => source.pick(values)),
+    serverSettings.flatMap((values) => values.slice(0, 1)),
+    serverSettings.filter(() => source.chance(1, 2)).map((values) => source.pick(values)),
   ].filter((choice) => choice.length > 0);
   return {
     ...space,
@@ -20,7 +20,7 @@ export function limitToGuests(space: SearchSpace, source: Random): SearchSpace {
   };
 }
 
-function combine(settings: readonly KnobSetting[]): KnobSetting {
+function combine(settings: readonly ServerSetting[]): ServerSetting {
   return {
     args: settings.flatMap(({ args = [] }) => args),
     options: settings.flatMap(({ options = [] }) => options),

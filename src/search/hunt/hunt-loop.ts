@@ -19,14 +19,14 @@ import {
   withoutDiskFaults,
 } from './draw-round.ts';
 import { listFirstRounds } from './first-rounds.ts';
-import { isHeavy } from './heavy-load.ts';
+import { hasLargeValues } from './large-value-load.ts';
 import type { ActiveTask, Example, FailureGroup } from './hunt-result.ts';
 import { betterShrunk, getGroupKey, type Tally } from './hunt-tally.ts';
 import { MAX_GROUPS, RoundResults } from './round-results.ts';
 import { JobLimit, WINDOW_MS } from '../trials/job-limit.ts';
 import { formatRepeatCommand, type PlanRequest } from '../../runner/plan/plan-request.ts';
 import { Diagnosis } from '../diagnosis/diagnosis.ts';
-import { listKnobs } from '../diagnosis/server-settings.ts';
+import { listServerSettings } from '../diagnosis/server-settings.ts';
 import { type RoundOutcome, type RunTask, createWastedRound } from './hunt-task.ts';
 import type { DrawFailure } from '../trials/failed-run.ts';
 import type { WorkerPool } from './worker-pool.ts';
@@ -232,8 +232,8 @@ export class HuntLoop {
       );
     const usable = hasNoDisks ? withoutDiskFaults(drawn, space) : drawn;
     const requests = fitFailover(seed, usable, space, reactionMs);
-    // The data of a heavy round is removed together with its cluster.
-    const fresh = drawn.length === 1 && isHeavy(drawn[0]);
+    // The data of a large-value round is removed together with its cluster.
+    const fresh = drawn.length === 1 && hasLargeValues(drawn[0]);
     const startMs = this.elapsedMs;
     const outcome = await this.#perform({ seed, requests, limitMs, fresh }, stop);
     if (!hasFaults(drawn)) this.#faultlessLeadMs += this.elapsedMs - startMs;
@@ -280,7 +280,7 @@ export class HuntLoop {
   ): Promise<RoundOutcome | null> {
     const { space, settings, dir, pool, known, onRun } = this.#options;
     const { seed, requests } = round;
-    const knobs = listKnobs(requests[0], space.knobs);
+    const knobs = listServerSettings(requests[0], space.knobs);
     const task: RunTask = {
       kind: 'run',
       ...round,
@@ -329,7 +329,7 @@ export class HuntLoop {
     const { diagnosis } = this;
     const { pool, space } = this.#options;
     diagnosis?.add(cut, dir, (recipe, seed, stop) => {
-      // A plan masks the secrets in the user's arguments, which follow those of the knobs.
+      // A plan masks the secrets in the user's arguments, which follow those of the server settings.
       const { args } = recipe.plan;
       const { args: fixed = [] } = space.fixed;
       const unmasked = args && [...args.slice(0, args.length - fixed.length), ...fixed];

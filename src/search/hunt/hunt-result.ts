@@ -1,8 +1,8 @@
 /** The result of `hermes hunt` as plain data. It is stored as `hunt.json`, and `--json` prints it. */
 import type { Verdict } from '../../checkers/verdict.ts';
-import type { StepCoverage } from '../../nemesis/step-coverage.ts';
+import type { DiskCoverage } from '../../nemesis/disk-coverage.ts';
 import type { DiagnosisResult } from '../diagnosis/diagnosis-result.ts';
-import type { OwedFault } from '../../runner/requirements/required-faults.ts';
+import type { RequiredFault } from '../../runner/requirements/required-faults.ts';
 import type { ExitGroup } from '../../runner/run/verdict/excused-exits.ts';
 import type { Shard } from '../../runner/setup/shard.ts';
 import type { PlanSize } from '../trials/explicit-plan.ts';
@@ -119,7 +119,7 @@ export type Shrunk =
 
 /**
  * The aspects in which runs differ. A `fault` is a `kind:shape` that took effect, a `trigger` is an operation, a disk
- * step or a maintenance operation that faults waited for, and a `knob` is a server argument or a protocol option.
+ * operation or a maintenance operation that faults waited for, and a `knob` is a server argument or a protocol option.
  */
 export type FeatureKind =
   | 'workload'
@@ -157,7 +157,7 @@ export interface Coverage {
   /** The kinds of faults that the user named, each of which must take effect in some run. */
   readonly namedFaults?: readonly string[];
   /** The default faults that the runtime could not inject, and without which a pass is weak. */
-  readonly unsupportedFaults?: readonly OwedFault[];
+  readonly unsupportedFaults?: readonly RequiredFault[];
   /** What the target declares. A pass is weak unless its runs have tested all of it. */
   readonly declared?: readonly Declaration[];
   /** The number of runs that a pass needs, if it is not the usual one. */
@@ -170,8 +170,8 @@ export interface Coverage {
   readonly reached?: Readonly<Record<string, number>>;
   /** What the schedules of an application's steps covered and left out, as lines. */
   readonly steps?: readonly string[];
-  /** How often each disk step was seen, and how often a node was crashed before it, if any run waited for one. */
-  readonly diskSteps?: StepCoverage;
+  /** How often each disk operation was seen, and how often a node was crashed before it, if any run waited for one. */
+  readonly diskSteps?: DiskCoverage;
   /** The exits that did not count as crashes, if there were any. */
   readonly excusedExits?: readonly ExitGroup[];
   /** The number of wasted runs by cause. */

@@ -1,6 +1,6 @@
 /** Adds up the runs of a hunt. A single run is a tally too, so the same addition also merges the shards of a hunt. */
 import { given } from '../../base/given.ts';
-import { addStepCoverage } from '../../nemesis/step-coverage.ts';
+import { addDiskCoverage } from '../../nemesis/disk-coverage.ts';
 import { addExitGroups } from '../../runner/run/verdict/excused-exits.ts';
 import type { PlanSize } from '../trials/explicit-plan.ts';
 import type { ClassifiedRun } from './classify-run.ts';
@@ -148,7 +148,7 @@ function addCoverage(a: Coverage, b: Coverage): Coverage {
       minRuns: a.minRuns ?? b.minRuns,
       steps: a.steps ?? b.steps,
       gaveUp: a.gaveUp ?? b.gaveUp,
-      diskSteps: (a.diskSteps ?? b.diskSteps) && addStepCoverage(a.diskSteps, b.diskSteps),
+      diskSteps: (a.diskSteps ?? b.diskSteps) && addDiskCoverage(a.diskSteps, b.diskSteps),
       excusedExits:
         (a.excusedExits ?? b.excusedExits) && addExitGroups(a.excusedExits, b.excusedExits),
     }),

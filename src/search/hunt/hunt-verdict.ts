@@ -4,8 +4,11 @@ import { MISSED_SERVER } from './classify-run.ts';
 import { describeUntested } from './declarations.ts';
 import type { FailureGroup, GroupStatus, HuntResult } from './hunt-result.ts';
 import { countUseful, listKinds, type Tally } from './hunt-tally.ts';
-import { listWeaknesses, type Obligation } from '../../runner/requirements/requirement.ts';
-import { findMissingFaults, type OwedFault } from '../../runner/requirements/required-faults.ts';
+import { listWeaknesses, type Requirement } from '../../runner/requirements/requirement.ts';
+import {
+  findMissingFaults,
+  type RequiredFault,
+} from '../../runner/requirements/required-faults.ts';
 import { explainWeakExits } from '../../runner/run/verdict/excused-exits.ts';
 import { NOT_ATOMIC } from '../../checkers/serial/serial-events.ts';
 
@@ -104,8 +107,8 @@ function explainUnknown({ runs, groups, coverage }: Tally): string | undefined {
 }
 
 function explainMissingFaults(coverage: Tally['coverage']): string | undefined {
-  const owed = coverage.namedFaults?.map((kind): OwedFault => ({ kind, origin: 'named' }));
-  const [missing] = listUnmetFaults(owed ?? [], coverage);
+  const required = coverage.namedFaults?.map((kind): RequiredFault => ({ kind, origin: 'named' }));
+  const [missing] = listUnmetFaults(required ?? [], coverage);
   return (
     missing &&
     `${missing.problem}. Allow more time with --for or longer runs with --time-limit, or request other faults.`
@@ -113,15 +116,15 @@ function explainMissingFaults(coverage: Tally['coverage']): string | undefined {
 }
 
 function listUnmetFaults(
-  owed: readonly OwedFault[],
+  required: readonly RequiredFault[],
   { features }: Tally['coverage'],
-): Obligation[] {
+): Requirement[] {
   // A feature has the form `kind:shape`, and the shape of a custom fault is its name.
   const effects = Object.keys(features.fault ?? {}).map((feature) => ({
     kind: feature.replace(/^custom:|:.*/s, ''),
     bitten: true,
   }));
-  return findMissingFaults(owed, effects);
+  return findMissingFaults(required, effects);
 }
 
 function asSentence(text: string): string {

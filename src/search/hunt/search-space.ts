@@ -13,8 +13,8 @@ import {
   hasDynamicQuorum,
   type PlanContext,
 } from '../../runner/plan/plan-context.ts';
-import { oweUnsupportedPartition } from '../../runner/plan/plan-faults.ts';
-import type { OwedFault } from '../../runner/requirements/required-faults.ts';
+import { requireUnsupportedPartition } from '../../runner/plan/plan-faults.ts';
+import type { RequiredFault } from '../../runner/requirements/required-faults.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { planTimeUnit } from '../../runner/plan/plan-failover.ts';
 import { canSteerLoad } from '../../runner/plan/plan-handovers.ts';
@@ -35,8 +35,8 @@ import type { TestSetup } from '../../runner/setup/test-setup.ts';
 import { loadWorkload, WORKLOADS } from '../../runner/setup/user-modules.ts';
 import { canCheck } from '../../runner/plan/history-header.ts';
 import type { ModeChoice, SearchSpace, WorkloadChoice } from './draw-request.ts';
-import { selectKnobs } from '../../runner/plan/plan-server-settings.ts';
-import { isHeavy } from './heavy-load.ts';
+import { selectServerSettings } from '../../runner/plan/plan-server-settings.ts';
+import { hasLargeValues } from './large-value-load.ts';
 import type { Skipped } from './hunt-result.ts';
 import { findSuiteMode } from '../../extensions/suite/extension.ts';
 import { given } from '../../base/given.ts';
@@ -47,7 +47,7 @@ import { findEnumeration } from '../../runner/plan/run-traits.ts';
 export interface Survey {
   readonly space: SearchSpace;
   readonly skipped: readonly Skipped[];
-  readonly unsupportedFaults: readonly OwedFault[];
+  readonly unsupportedFaults: readonly RequiredFault[];
 }
 
 /** A system without modes has the single mode `undefined`. */
@@ -130,14 +130,14 @@ export async function surveySystem(setup: TestSetup, budgetMs?: number): Promise
       nodeCounts,
       workloads,
       plainWorkload: request.workload ?? context.workload.name,
-      knobs: isConfigurable ? selectKnobs(request, context) : {},
+      knobs: isConfigurable ? selectServerSettings(request, context) : {},
       ...given({ steps: surveySteps(nodeCounts, request, context) }),
-      heavy: surveyHeavy(workloads, request, context, skipped),
+      largeValueWorkloads: surveyLargeValues(workloads, request, context, skipped),
       maintenance: listMaintenance(context),
     },
     skipped: [...new Map(skipped.map((entry) => [JSON.stringify(entry), entry])).values()],
     unsupportedFaults: [
-      ...(wantsPartitions ? oweUnsupportedPartition(context) : []),
+      ...(wantsPartitions ? requireUnsupportedPartition(context) : []),
       ...(plain.owedFaults ?? []).filter(
         ({ kind, unsupported }) => kind === 'power' && unsupported,
       ),
@@ -222,8 +222,8 @@ function limitValueSize(
   return { ...request, valueBytes: 0 };
 }
 
-/** A deployment that the user has configured may have lower limits, so it gets heavy rounds only with `--value-size`. */
-function surveyHeavy(
+/** A deployment that the user has configured may have lower limits, so it gets large-value rounds only with `--value-size`. */
+function surveyLargeValues(
   workloads: readonly WorkloadChoice[],
   request: PlanRequest,
   context: PlanContext,
@@ -235,10 +235,10 @@ function surveyHeavy(
       what: 'payloads',
       reason: explainNoPayloads(context) ?? 'no workload has them',
     });
-  // A load that was chosen for integers would override the limits of a heavy round.
+  // A load that was chosen for integers would override the limits of a large-value round.
   const hasFixedLoad = request.ops !== undefined || request.rate !== undefined;
   const isDefault = ownsNodes(context) && !request.exact && !hasFixedLoad;
-  const isWanted = request.valueBytes === undefined ? isDefault : isHeavy(request);
+  const isWanted = request.valueBytes === undefined ? isDefault : hasLargeValues(request);
   if (!isWanted || isAlreadyRunning(request) || holdsUserData(context)) return [];
   // Within the same amount of data, lists allow far fewer operations.
   const withoutLists = usable.filter(({ mix }) => !('append' in mix));

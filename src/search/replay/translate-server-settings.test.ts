@@ -3,14 +3,15 @@ import etcd from '../../../targets/etcd.ts';
 import nats from '../../../targets/nats.ts';
 import type { Target } from '../../cluster/target.ts';
 import type { Recipe } from '../diagnosis/recipe.ts';
-import { translateKnobs } from './translate-server-settings.ts';
+import { translateServerSettings } from './translate-server-settings.ts';
 
 function translate(target: Target, from: string, to: string, knobs: string[]): unknown {
   const recipe = { knobs, plan: { args: [...knobs, '--own'] } } as unknown as Recipe;
-  return translateKnobs(recipe, target.knobs?.(from) ?? {}, target.knobs?.(to) ?? {}).plan.args;
+  return translateServerSettings(recipe, target.knobs?.(from) ?? {}, target.knobs?.(to) ?? {}).plan
+    .args;
 }
 
-test('a knob gets the spelling of the other build', () => {
+test('a server setting gets the spelling of the other build', () => {
   const knobs = ['--experimental-compaction-batch-limit=10', '--snapshot-count=1'];
   expect(translate(etcd, '3.4.23', '3.5.0', knobs)).toEqual([...knobs, '--own']);
   expect(translate(etcd, '3.4.23', '3.7.1', knobs)).toEqual([
@@ -20,7 +21,7 @@ test('a knob gets the spelling of the other build', () => {
   ]);
 });
 
-test('a knob is omitted if the other build lacks its value', () => {
+test('a server setting is omitted if the other build lacks its value', () => {
   const catchUp = '--config=catch-up.conf';
   expect(translate(nats, '2.10.0', '2.9.10', ['--config=compaction.conf'])).toEqual(['--own']);
   expect(translate(nats, '2.9.10', '2.10.0', [catchUp])).toEqual([catchUp, '--own']);

@@ -8,9 +8,9 @@ import { listRecipeDirectories } from '../diagnosis/recipe-files.ts';
 import { describeCut, formatTitle, nameStep, summarizeRecipe } from '../diagnosis/recipe-text.ts';
 import { getSymptom } from '../trials/symptom.ts';
 import { JobLimit } from '../trials/job-limit.ts';
-import { listKnobs } from '../diagnosis/server-settings.ts';
+import { listServerSettings } from '../diagnosis/server-settings.ts';
 import { declaresDurability } from '../../runner/plan/plan-context.ts';
-import { selectKnobs } from '../../runner/plan/plan-server-settings.ts';
+import { selectServerSettings } from '../../runner/plan/plan-server-settings.ts';
 import type { TestSetup } from '../../runner/setup/test-setup.ts';
 import { freshSeed } from '../../runner/fuzz-batch.ts';
 import { createDrainingQueue } from '../trials/trial-queue.ts';
@@ -63,7 +63,7 @@ export async function diagnoseRun(
     args: plan.args,
     options: Object.entries(plan.options).map((entry) => entry.join('=')),
   };
-  const knobs = listKnobs(settings, selectKnobs({}, setup.context));
+  const knobs = listServerSettings(settings, selectServerSettings({}, setup.context));
   for (const cut of cutRun({
     ...run,
     anomalies,

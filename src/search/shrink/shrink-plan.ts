@@ -17,7 +17,7 @@ import {
   sizeOf,
   withOperations,
 } from '../trials/explicit-plan.ts';
-import { withRecordedTour } from '../trials/recorded-final-partitions.ts';
+import { withRecordedFinalPartitions } from '../trials/recorded-final-partitions.ts';
 
 export interface ShrinkPlanOptions {
   /** Returns the plan or a variant of it that fails like the original, or undefined if it passes. */
@@ -44,7 +44,7 @@ export function withRecordedFaults(plan: Plan, nemesis: readonly NemesisEvent[])
     omittedPhases: _____,
     outageLimitMs: ______,
     ...rest
-  } = withRecordedTour(plan, nemesis);
+  } = withRecordedFinalPartitions(plan, nemesis);
   const isAdaptive = adaptive !== undefined && plan.sim === undefined;
   const waits =
     plan.faults.some(

@@ -10,9 +10,9 @@ import { selectAnomalies, type SoughtFailure } from './symptom.ts';
 import {
   findMissingFaults,
   listEffects,
-  oweKinds,
+  requireKinds,
 } from '../../runner/requirements/required-faults.ts';
-import { checkDiskSteps } from '../../runner/requirements/fault-targets.ts';
+import { checkDiskOperations } from '../../runner/requirements/fault-targets.ts';
 
 export interface Expectation extends SoughtFailure {
   /** The trial cannot pass unless each kind among these faults has taken effect. */
@@ -47,8 +47,8 @@ export function classifyTrial(expected: Expectation, run: FuzzResult): TrialResu
   }
   const isCutShort =
     onlineViolation?.stopped === true || anomalies.some(({ type }) => type === 'crash');
-  const [ineffective] = findMissingFaults(oweKinds(expected.faults), listEffects(faults));
-  const missedSteps = hasDiskTriggers(expected.faults) && checkDiskSteps(faults);
+  const [ineffective] = findMissingFaults(requireKinds(expected.faults), listEffects(faults));
+  const missedSteps = hasDiskTriggers(expected.faults) && checkDiskOperations(faults);
   const why =
     explainNoProgress(run) ||
     results.why ||

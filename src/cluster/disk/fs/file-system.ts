@@ -99,7 +99,7 @@ export class FileSystem {
     return inode;
   }
 
-  /** Creates a file as `O_TMPFILE` does. Its location only serves to name its disk steps. */
+  /** Creates a file as `O_TMPFILE` does. Its location only serves to name its disk operations. */
   createUnnamed(parent: Inode, mode: number, { uid, gid }: Owner): Inode {
     const inheritedBit = parent.mode & S_ISGID;
     const inode = this.allocate(mode, { uid, gid: inheritedBit ? parent.gid : gid });

@@ -46,7 +46,7 @@ export async function mountDirectory(directory: string): Promise<NodeDisk> {
     if (request.op === 'flush')
       await runTool(['sync', '-f', directory], { timeoutMs: 0 }).catch(() => {});
     // The kernel's queue is ordered, so this waits for the asynchronous requests of processes that have exited.
-    // The calls are chained, because the removal of a trap could otherwise overtake the request that sets it.
+    // The calls are chained, because the removal of a breakpoint could otherwise overtake the request that sets it.
     await (lastWake = lastWake.then(wake));
     const response = server.request(request);
     const settled = Promise.allSettled([response]);

@@ -18,7 +18,7 @@ import { findNamedCall, type UnsupportedError } from '../unsupported-calls.ts';
 import { FailureInjector } from './failure-injector.ts';
 import { createOperations } from './operations.ts';
 import { FuseRequest, MAX_REQUEST_BYTES, OPCODE } from './protocol.ts';
-import { StepTrap } from './step-trap.ts';
+import { BreakpointHandler } from './breakpoint-handler.ts';
 import { SyncSentinels } from './sync-sentinels.ts';
 
 /** The agent holds the other end of this pipe. The server unmounts and exits when it closes, and reports syncs on it. */
@@ -40,7 +40,7 @@ interface Mount {
   readonly device: number;
   readonly fs: FileSystem;
   readonly failures: FailureInjector;
-  readonly trap: StepTrap;
+  readonly breakpoint: BreakpointHandler;
   readonly sentinels: SyncSentinels;
   readonly unsupported: ReadonlyMap<string, UnsupportedError>;
 }
@@ -81,9 +81,13 @@ async function start(directory: string): Promise<Mount> {
   await once(new Worker(WATCHDOG, { eval: true, workerData }), 'online');
   const failures = new FailureInjector(process.ppid);
   const unsupported = new Map<string, UnsupportedError>();
-  const trap = new StepTrap(fs, createOperations(fs, failures, unsupported), process.ppid);
+  const breakpoint = new BreakpointHandler(
+    fs,
+    createOperations(fs, failures, unsupported),
+    process.ppid,
+  );
   const sentinels = new SyncSentinels(fs, () => writeSync(LIFELINE_FD, '\n'));
-  return { device, fs, failures, trap, sentinels, unsupported };
+  return { device, fs, failures, breakpoint, sentinels, unsupported };
 }
 
 /** `allow_other` shuts out all processes outside the user namespace, including the one that runs the target's code. */
@@ -95,7 +99,7 @@ function hasOtherUsers(): boolean {
  * Reads requests with blocking calls, which is several times faster than the thread pool. The event loop runs only
  * while a request is waiting, and after `statfs`, with which the agent announces a request.
  */
-async function serve({ device, failures, trap, sentinels }: Mount): Promise<never> {
+async function serve({ device, failures, breakpoint, sentinels }: Mount): Promise<never> {
   const buffer = Buffer.alloc(MAX_REQUEST_BYTES);
   const readAsync = promisify(read);
   // The agent sends no `statfs` for `ready`, so the event loop keeps running until the first one.
@@ -103,7 +107,8 @@ async function serve({ device, failures, trap, sentinels }: Mount): Promise<neve
   for (;;) {
     let length: number;
     try {
-      if (announced && !failures.hasWaiters && !trap.isTripped) length = readSync(device, buffer);
+      if (announced && !failures.hasWaiters && !breakpoint.isTripped)
+        length = readSync(device, buffer);
       else length = (await readAsync(device, buffer, 0, buffer.length, null)).bytesRead;
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
@@ -113,7 +118,7 @@ async function serve({ device, failures, trap, sentinels }: Mount): Promise<neve
     }
     const request = new FuseRequest(device, buffer.subarray(0, length));
     const response = sentinels.intercept(request);
-    if (response === undefined) trap.handle(request);
+    if (response === undefined) breakpoint.handle(request);
     else request.respond(response);
     if (request.opcode !== OPCODE.statfs) continue;
     announced = true;
@@ -124,7 +129,7 @@ async function serve({ device, failures, trap, sentinels }: Mount): Promise<neve
 }
 
 async function control(mount: Mount, request: DiskRequest): Promise<DiskResult> {
-  const { fs, failures, trap, sentinels, unsupported } = mount;
+  const { fs, failures, breakpoint, sentinels, unsupported } = mount;
   switch (request.op) {
     case 'flush':
       await sentinels.settle(false);
@@ -133,13 +138,13 @@ async function control(mount: Mount, request: DiskRequest): Promise<DiskResult> 
     case 'fail':
       fs.suspendWriteback(request.failures.sync !== undefined);
       return { counters: failures.replace(request.failures) };
-    case 'trap':
-      return { counters: trap.replace(request.trap, request.wasKilled === true) };
-    case 'await-trap':
-      return { counters: {}, ...given({ detail: await trap.wait(request.timeoutMs) }) };
+    case 'breakpoint':
+      return { counters: breakpoint.replace(request.breakpoint, request.wasKilled === true) };
+    case 'await-breakpoint':
+      return { counters: {}, ...given({ detail: await breakpoint.wait(request.timeoutMs) }) };
     case 'cut':
       failures.abortWaiters();
-      trap.abortHeld();
+      breakpoint.abortHeld();
       await sentinels.settle(true);
       return cutPower(fs, request.loss, random(request.seed));
     case 'unsupported':

@@ -38,7 +38,7 @@ test('a shared cookie weakens a pass until every action has interleaved on all i
   session.take(1, 'sid=1');
   session.takeRace('buy', { data: ['carts', 'stock'], interleaved: ['carts'] });
   session.takeRace('view', { data: ['stock'], interleaved: ['stock'] });
-  expect(session.listObligations()).toHaveLength(1);
+  expect(session.listRequirements()).toHaveLength(1);
   session.takeRace('buy', { data: ['carts', 'stock'], interleaved: ['stock'] });
-  expect(session.listObligations()).toEqual([]);
+  expect(session.listRequirements()).toEqual([]);
 });

@@ -1,5 +1,5 @@
 /** Describes a dependency that a process uses without the relay, and how to change that. It is pure. */
-import type { Obligation } from '../../../runner/requirements/requirement.ts';
+import type { Requirement } from '../../../runner/requirements/requirement.ts';
 import { type Endpoint, formatEndpoint } from './addresses.ts';
 import type { Candidate } from './follow.ts';
 import type { Bypass } from './relay.ts';
@@ -41,8 +41,8 @@ export function describeSqlite(service: string, file: string): Bypass {
   };
 }
 
-/** No evidence meets this obligation, so a bypass makes a pass weak. */
-export function oweRelay(bypass: Bypass): Obligation {
+/** No evidence meets this requirement, so a bypass makes a pass weak. */
+export function requireRelay(bypass: Bypass): Requirement {
   return { ...bypass, name: bypass.problem, level: 'default', reason: 'nothing-to-check' };
 }
 

@@ -1,4 +1,4 @@
-/** Prepares the serial oracle for a run, and records what the comparison owes and has left out. */
+/** Prepares the serial oracle for a run, and records what the comparison must show and has left out. */
 import { given } from '../../../base/given.ts';
 import { random } from '../../../base/random.ts';
 import { Comparator } from '../../../checkers/serial/comparator.ts';

@@ -238,7 +238,7 @@ export class SerialOracle implements Oracle {
 
   #addSerialRun(run: Performed, ageMs: number): void {
     const late = listLateSteps(run.steps);
-    // A late step that the footprint has missed gets no experiment, so it must remain an unmet obligation.
+    // A late step that the footprint has missed gets no experiment, so it must remain an unmet requirement.
     this.#options.claimCrashes([
       ...run.steps.filter((step) => !late.includes(step)),
       ...this.serialRuns.listCommonSteps(run.calls),

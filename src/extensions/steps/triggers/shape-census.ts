@@ -3,7 +3,7 @@
  * triggers that they need. It reads no clock, and acts on no connection.
  */
 import type { Experiment, Trigger } from '../../../checkers/steps/step-events.ts';
-import type { StepCounts } from '../../../nemesis/step-coverage.ts';
+import type { CrashCounts } from '../../../nemesis/disk-coverage.ts';
 import { beginsStep, type Message, nameShape } from '../message.ts';
 import type { Link, Route, Step } from '../relay/link.ts';
 import type { Request } from '../wire/decoder.ts';
@@ -32,7 +32,7 @@ interface Commit extends Shape {
 }
 
 /** `crashed` counts the faults that experiments and triggers have injected at the trigger's place. */
-export interface Candidate extends StepCounts {
+export interface Candidate extends CrashCounts {
   readonly trigger: Trigger;
   readonly shape: Shape;
 }

@@ -1,7 +1,7 @@
 /** Sets triggers under the ordinary load, one fault at a time, and requires the application to recover from each. */
 import type { Trigger } from '../../../checkers/steps/step-events.ts';
 import { describeTrigger } from '../../../checkers/steps/trace-text.ts';
-import { staggerSteps } from '../../../nemesis/step-coverage.ts';
+import { staggerSteps } from '../../../nemesis/disk-coverage.ts';
 import { Budget, type TimeLimits } from '../budget.ts';
 import { poll } from '../clock.ts';
 import type { Permission } from '../experiments/catalog.ts';

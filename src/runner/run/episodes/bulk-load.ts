@@ -93,7 +93,7 @@ class BulkLoad implements RunExtension {
     this.#isStopped = true;
   }
 
-  /** The key finally gets a small value, because a knob may make the system copy all its data after every few updates. */
+  /** The key finally gets a small value, because a server setting may make the system copy all its data after every few updates. */
   async #write(key: number, system: System): Promise<void> {
     this.#writing.add(key);
     for (let isLarge = false; !this.#isStopped && (isLarge || this.#chooseSize() > 0);) {

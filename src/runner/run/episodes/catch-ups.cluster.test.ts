@@ -12,7 +12,7 @@ afterAll(() => state.remove());
 
 const TIMEOUT_MS = 180_000;
 const TARGET = join(import.meta.dirname, '../fixtures/snapshot-store.case.ts');
-/** The catch-up of this seed has crashes at disk steps. */
+/** The catch-up of this seed has crashes at disk operations. */
 const SEED = '1';
 
 async function fuzz(order: string) {

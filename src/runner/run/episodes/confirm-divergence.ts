@@ -67,7 +67,7 @@ export async function confirmDivergence(
   }
 }
 
-/** Returns the copies of the nodes that show the marker, if they differ. */
+/** Returns the copies of the nodes that show the barrier, if they differ. */
 async function readDifference(
   { system, isOver }: ConfirmingRun,
   { marker, write }: Difference,

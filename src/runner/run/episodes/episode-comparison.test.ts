@@ -145,7 +145,7 @@ test.each<[string, Defect]>([
 test.each([
   ['n3', true],
   ['n2', false],
-])('while %s is killed, the marker is awaited on n2: %s', async (killed, isRead) => {
+])('while %s is killed, the barrier is awaited on n2: %s', async (killed, isRead) => {
   const plan = { ...PLAN, faults: KILLS.map((fault) => ({ ...fault, nodes: [killed] })) };
   const { system, faults } = await run(
     (_, updatedNs, nowNs) => nowNs < updatedNs + 1.5 * SECOND,

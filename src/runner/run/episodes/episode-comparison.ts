@@ -1,6 +1,6 @@
 /**
  * Compares the replicas after each episode, because a later snapshot may repair one before the run ends. The load and the
- * faults continue meanwhile. A *marker* is a write that follows the acknowledgement of some write-once keys, so a replica
+ * faults continue meanwhile. A *barrier* is a write that follows the acknowledgement of some write-once keys, so a replica
  * that shows it cannot merely lag behind those. A simulated system has independent keys, so this may use promises.
  */
 import type { NodeName } from '../../../base/operation.ts';
@@ -29,10 +29,10 @@ interface Scan {
   differingKey?: number;
 }
 
-const FIRST_MARKER = RESERVED_KEYS.markers;
+const FIRST_BARRIER = RESERVED_KEYS.markers;
 const POLL_NS = 100e6;
 
-/** A marker says nothing about the other keys if those are replicated independently. */
+/** A barrier says nothing about the other keys if those are replicated independently. */
 export function createEpisodeComparison(
   plan: Plan,
   independentKeys: boolean = false,
@@ -61,7 +61,7 @@ class EpisodeComparison {
   #due: { readonly episode: number; readonly nodes: readonly NodeName[] } | undefined;
   /** The system time at which the latest fault was healed. */
   #healedNs = 0;
-  #nextMarker = FIRST_MARKER;
+  #nextBarrier = FIRST_BARRIER;
   #isComparing = false;
   #hasDiverged = false;
 
@@ -106,7 +106,7 @@ class EpisodeComparison {
     const { write, writeOnce } = run.writes;
     const keys = writeOnce?.acknowledged.toReversed() ?? [];
     if (write === undefined || keys.length === 0) return;
-    const marker = await this.#writeMarker(write, disturbed);
+    const marker = await this.#writeBarrier(write, disturbed);
     if (marker === undefined) return;
     const scan: Scan = { marker, keys, copies: new Map() };
     const counts = await Promise.all(
@@ -119,8 +119,8 @@ class EpisodeComparison {
     if (this.#hasDiverged) run.reportViolation();
   }
 
-  /** Returns the marker's key, if a node has accepted it. The disturbed nodes may still be down, so they are tried last. */
-  async #writeMarker(
+  /** Returns the barrier's key, if a node has accepted it. The disturbed nodes may still be down, so they are tried last. */
+  async #writeBarrier(
     write: WriteTemplate,
     disturbed: readonly NodeName[],
   ): Promise<number | undefined> {
@@ -130,7 +130,7 @@ class EpisodeComparison {
     const { key } = await finalWrite({
       system,
       nodes: system.nodes.toSorted((a, b) => rank(a) - rank(b)),
-      write: () => write(this.#nextMarker++),
+      write: () => write(this.#nextBarrier++),
       awaitReplicas: false,
       timeoutNs: plan.final.timeoutMs * 1e6,
       isCancelled: isOver,
@@ -142,7 +142,7 @@ class EpisodeComparison {
   async #scan(node: NodeName, scan: Scan): Promise<number> {
     const { system, isOver } = this.#run;
     const { keys, copies } = scan;
-    if (!(await this.#awaitMarker(node, scan))) return 0;
+    if (!(await this.#awaitBarrier(node, scan))) return 0;
     const newKeys = keys.length - (this.#compared.get(node) ?? 0);
     for (const [i, key] of keys.entries()) {
       // The older keys must not delay the comparison after the next episode.
@@ -157,7 +157,7 @@ class EpisodeComparison {
   }
 
   /** A node that still lags when the next episode ends is left to the comparison after that. */
-  async #awaitMarker(node: NodeName, scan: Scan): Promise<boolean> {
+  async #awaitBarrier(node: NodeName, scan: Scan): Promise<boolean> {
     const { system, isOver } = this.#run;
     while (!(await showsKey(system, node, scan.marker))) {
       if (this.#due !== undefined || isOver() || scan.differingKey !== undefined) return false;

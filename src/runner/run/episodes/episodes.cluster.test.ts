@@ -1,4 +1,4 @@
-/** Makes plain runs of the command on a store that declares a leader, members, knobs and maintenance. */
+/** Makes default runs of the command on a store that declares a leader, members, server settings and maintenance. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';

@@ -24,7 +24,7 @@ async function simulate(flags: PlanRequest, amend = (plan: Plan) => plan) {
   const { verdict, runRecord, history } = await simulatePlan(plan);
   const { faults } = runRecord;
   const actions = faults.filter(({ fault }) => isInEpisode(fault) && !isCompanion(fault));
-  // Simulated nodes have no disk steps.
+  // Simulated nodes have no disk operations.
   const untested = listUntestedPhases(plan, faults, context).filter(
     (each) => !each.startsWith('crashes at disk operations'),
   );
@@ -68,7 +68,7 @@ test('a fault that is aimed at the leader hits the node that was elected last', 
     expect(nodes).toContain(elections.findLast(({ timeNs }) => timeNs <= startNs!)?.node);
 });
 
-test('the episodes end if a fragile system does not settle, and the rest is not tested', async () => {
+test('the episodes end if a system with a dynamic quorum does not settle, and the rest is not tested', async () => {
   const withoutPatience = (plan: Plan): Plan => ({
     ...plan,
     faults: plan.faults.map((fault) =>

@@ -14,7 +14,7 @@ export interface CoverageProgress {
 /** The planned duration of a handover counts like this many measured ones, so that the estimate does not jump. */
 const PRIOR_WEIGHT = 6;
 
-/** Returns those of the sequences whose last move has never begun. */
+/** Returns those of the sequences whose last handover has never begun. */
 export function listUntried(names: readonly string[], faults: readonly FaultRecord[]): string[] {
   const isTried = (name: string): boolean =>
     faults.some(

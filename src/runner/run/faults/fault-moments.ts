@@ -1,4 +1,4 @@
-/** Places faults at their disk steps, and inside their maintenance operations. */
+/** Places faults at their disk operations, and inside their maintenance operations. */
 import type { NodeName } from '../../../base/operation.ts';
 import type { System } from '../../../cluster/system.ts';
 import { killsNodes } from '../../../nemesis/constraints.ts';
@@ -10,25 +10,25 @@ import {
 } from '../../../nemesis/fault.ts';
 import type { DiskOperationWait } from '../../../nemesis/timing.ts';
 import { findActivity, findWait } from '../../../nemesis/timing-access.ts';
-import type { StepTrigger } from '../../../nemesis/disk-steps.ts';
-import type { StepCoverage } from '../../../nemesis/step-coverage.ts';
+import type { DiskTrigger } from '../../../nemesis/disk-operations.ts';
+import type { DiskCoverage } from '../../../nemesis/disk-coverage.ts';
 import type { FaultState } from './fault-state.ts';
 import { repeatMaintenance } from './maintenance.ts';
-import { StepTriggers } from './step-triggers.ts';
+import { DiskBreakpoints } from './disk-breakpoints.ts';
 
 type MomentSystem = Pick<System, 'nodes' | 'disks' | 'maintain'>;
 
 export class FaultMoments {
   /** It is absent unless a fault waits for a step, and the system has disks. */
-  readonly steps: StepTriggers | undefined;
+  readonly steps: DiskBreakpoints | undefined;
   readonly #system: MomentSystem;
-  /** The faults whose trap was set before the previous fault restarted their node. */
+  /** The faults whose breakpoint was set before the previous fault restarted their node. */
   readonly #armed = new Set<FaultState>();
 
-  constructor(system: MomentSystem, faults: readonly Fault[], earlier: StepCoverage | undefined) {
+  constructor(system: MomentSystem, faults: readonly Fault[], earlier: DiskCoverage | undefined) {
     this.#system = system;
     if (system.disks !== undefined && hasDiskTriggers(faults))
-      this.steps = new StepTriggers(system.disks, JSON.stringify(faults), earlier);
+      this.steps = new DiskBreakpoints(system.disks, JSON.stringify(faults), earlier);
   }
 
   /** Repeats the fault's maintenance operation, if it has one, until `isOver` returns true. */
@@ -66,7 +66,7 @@ export class FaultMoments {
     if (!isOver()) begin();
   }
 
-  /** Injects a fault, and removes the traps on its nodes. `next` is the fault that follows it in its sequence. */
+  /** Injects a fault, and removes the breakpoints on its nodes. `next` is the fault that follows it in its sequence. */
   inject(
     entry: FaultState,
     next: FaultState | undefined,
@@ -76,9 +76,9 @@ export class FaultMoments {
     const { fault, nodes, step } = entry;
     const { steps } = this;
     if (steps === undefined) return inject(fault, done);
-    // A node that stops at a step of its recovery never responds.
-    const isTrapped = findRecoveryTrap(entry, next) !== undefined;
-    inject(isTrapped ? withHealing(fault, { awaitsRestart: false }) : fault, (report) => {
+    // A node that stops at a disk operation of its recovery never responds.
+    const hasBreakpoint = findRecoveryBreakpoint(entry, next) !== undefined;
+    inject(hasBreakpoint ? withHealing(fault, { awaitsRestart: false }) : fault, (report) => {
       const killed = killsNodes(fault) && report.error === undefined ? report.nodes : [];
       if (!killed.includes(nodes[0] as NodeName)) entry.step = undefined;
       const trapped = findWait(fault, 'disk-operation') ? nodes : [];
@@ -87,25 +87,25 @@ export class FaultMoments {
           ? steps.onCrash(node, i === 0 ? step : undefined)
           : steps.disarm(node),
       );
-      // The traps must be gone before the nodes restart.
+      // The breakpoints must be gone before the nodes restart.
       void Promise.all(updates).then(() => done(report));
     });
   }
 
-  /** Calls `heal`, after setting the trap of the next fault if that waits for a step of the recovery. */
+  /** Calls `heal`, after setting the breakpoint of the next fault if that waits for a step of the recovery. */
   beforeHealing(entry: FaultState, next: FaultState | undefined, heal: () => void): void {
-    const trap = findRecoveryTrap(entry, next);
-    if (this.steps === undefined || next === undefined || trap === undefined) return heal();
+    const breakpoint = findRecoveryBreakpoint(entry, next);
+    if (this.steps === undefined || next === undefined || breakpoint === undefined) return heal();
     this.#armed.add(next);
-    void this.steps.arm(next.nodes[0] as NodeName, trap).then(heal);
+    void this.steps.arm(next.nodes[0] as NodeName, breakpoint).then(heal);
   }
 }
 
 /** Returns the disk operation at which the next fault interrupts the recovery from this one, if it does. */
-function findRecoveryTrap(
+function findRecoveryBreakpoint(
   { fault, nodes }: FaultState,
   next: FaultState | undefined,
-): StepTrigger | undefined {
+): DiskTrigger | undefined {
   const at = next && findWait(next.fault, 'disk-operation')?.at;
   const isSameNode = nodes.some((node) => node === next?.nodes[0]);
   return at?.inRecovery && isSameNode && killsNodes(fault) ? at : undefined;

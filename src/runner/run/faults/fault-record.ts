@@ -62,7 +62,7 @@ export interface FaultRecord {
   readonly hitsLeader?: true;
   readonly counters: Readonly<Record<string, number>>;
   readonly details?: readonly string[] | undefined;
-  /** The disk step before which the fault crashed its first node. */
+  /** The disk operation before which the fault crashed its first node. */
   readonly step?: string | undefined;
   readonly maintenance?: MaintenanceRecord;
   /** Whether the fault demonstrably took effect. */

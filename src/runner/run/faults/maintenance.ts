@@ -15,8 +15,8 @@ const INTERVAL_MS = 100;
 const FIRST_CALL_TIMEOUT_MS = 2000;
 
 /**
- * Updates the record until `isOver` returns true. Resolves after the first call, which shows the operation's disk steps
- * before a trap chooses among them.
+ * Updates the record until `isOver` returns true. Resolves after the first call, which shows the operation's disk operations
+ * before a breakpoint chooses among them.
  */
 export function repeatMaintenance(
   record: MaintenanceRecord,

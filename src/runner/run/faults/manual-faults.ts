@@ -1,4 +1,4 @@
-/** Records the faults that `hermes cluster` injects during a run. They meet no obligation, because the run has not planned them. */
+/** Records the faults that `hermes cluster` injects during a run. They meet no requirement, because the run has not planned them. */
 import type { ManualFault } from '../../../cluster/system.ts';
 import type { Recorder } from '../../../history/recorder.ts';
 import { type FaultRecord, toNemesisValue } from './fault-record.ts';

@@ -27,7 +27,7 @@ import { REJOIN_NS } from '../../../nemesis/constraints.ts';
 import { getShapeSpec } from '../../../nemesis/kinds.ts';
 import type { HistoryEvent, NemesisEvent } from '../../../history/event.ts';
 import type { System } from '../../../cluster/system.ts';
-import type { StepCoverage } from '../../../nemesis/step-coverage.ts';
+import type { DiskCoverage } from '../../../nemesis/disk-coverage.ts';
 import type { Access } from '../../clients/updates.ts';
 import type { Condition, ConditionContext } from './conditions/condition.ts';
 import { createEndConditions } from './conditions/end-conditions.ts';
@@ -59,7 +59,7 @@ import {
   findMissingFaults,
   isMiss,
   listEffects,
-  oweKinds,
+  requireKinds,
 } from '../../requirements/required-faults.ts';
 
 export interface NemesisRunOptions {
@@ -74,8 +74,8 @@ export interface NemesisRunOptions {
   readonly coverage?: CoverageGoal | undefined;
   /** If set, the faults wait while the system is down. */
   readonly service?: ServiceState | undefined;
-  /** The disk steps of earlier runs of the same system. */
-  readonly earlierSteps?: StepCoverage | undefined;
+  /** The disk operations of earlier runs of the same system. */
+  readonly earlierSteps?: DiskCoverage | undefined;
   /** Whether ineffective kinds of faults are retried. The default is true. */
   readonly retries?: boolean;
   /** Called when an ineffective kind of fault is retried. */
@@ -184,8 +184,8 @@ export class NemesisRun {
     for (const fault of faults) this.#load(fault);
   }
 
-  /** The disk steps of this run, if any fault waits for one. */
-  get diskSteps(): StepCoverage | undefined {
+  /** The disk operations of this run, if any fault waits for one. */
+  get diskSteps(): DiskCoverage | undefined {
     return this.#moments.steps?.coverage;
   }
 
@@ -515,7 +515,7 @@ export class NemesisRun {
     // The end of the load also leaves out the episodes on which the verdict relies.
     const unreached = this.#isUnsettled ? [] : this.#table.entries.filter(isUnreached);
     const faults = [...records, ...unreached].map(({ fault }) => fault);
-    const ineffective = findMissingFaults(oweKinds(faults), listEffects(records));
+    const ineffective = findMissingFaults(requireKinds(faults), listEffects(records));
     let atNs = this.#now();
     let id = findLastId(faults);
     const ofKinds = ineffective.map(({ name }) => {

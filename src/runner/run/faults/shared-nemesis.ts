@@ -1,6 +1,6 @@
 /** Executes one fault schedule for several concurrent runs on a cluster, and records it in the history of each. */
 import type { Fault } from '../../../nemesis/fault.ts';
-import type { StepCoverage } from '../../../nemesis/step-coverage.ts';
+import type { DiskCoverage } from '../../../nemesis/disk-coverage.ts';
 import type { System } from '../../../cluster/system.ts';
 import { NemesisRun, type NemesisRunOptions } from './nemesis-run.ts';
 
@@ -45,7 +45,7 @@ export class SharedNemesis {
   #done = false;
 
   /** The runs are numbered from 0. Only the operations of the first one trigger and end faults. */
-  constructor(system: System, faults: readonly Fault[], runs: number, earlierSteps?: StepCoverage) {
+  constructor(system: System, faults: readonly Fault[], runs: number, earlierSteps?: DiskCoverage) {
     this.#runCount = runs;
     this.#unready = new Set(Array(runs).keys());
     this.#loading = new Set(this.#unready);

@@ -22,7 +22,7 @@ async function fuzz(...flags: string[]) {
   return JSON.parse(stdout) as Results & { files: RunDirectory };
 }
 
-describe.skipIf((await netnsSkipReason()) !== undefined)('the final tour', () => {
+describe.skipIf((await netnsSkipReason()) !== undefined)('the final partitions', () => {
   test('alone reads a replica that has diverged', async () => {
     const { valid, files, faults, finalTour } = await fuzz('--arg', 'evicts');
     expect([valid, finalTour?.partitions]).toEqual([false, 3]);

@@ -1,4 +1,4 @@
-/** The final tour on a system with a leader, in virtual time. */
+/** The final partitions on a system with a leader, in virtual time. */
 import { expect, test } from 'vitest';
 import rmw from '../../../../workloads/rmw.ts';
 import type { NodeName, Op, Outcome } from '../../../base/operation.ts';
@@ -13,14 +13,14 @@ import { planOf } from '../fixtures/map-plan.case.ts';
 import { RunClock } from '../run-clock.ts';
 import { Runner } from '../runner.ts';
 
-const TOUR = listHandovers(3).map((fault, i): Fault => ({
+const FINAL_PARTITIONS = listHandovers(3).map((fault, i): Fault => ({
   ...fault,
   ...ON_SCHEDULE,
   id: 11 + i,
   atNs: 0,
 }));
 const BASE = planOf({ ops: 50 });
-const PLAN = { ...BASE, final: { ...BASE.final, writeMs: 1000, tour: TOUR } };
+const PLAN = { ...BASE, final: { ...BASE.final, writeMs: 1000, tour: FINAL_PARTITIONS } };
 
 /** The node after a leader that is cut off replaces it. A request that arrives during the election gets no response. */
 class RingMap extends MapSystem {
@@ -89,7 +89,7 @@ test.each([
   ]);
 });
 
-test('a system that does not recover from the tour keeps its final reads and its final write', async () => {
+test('a system that does not recover from the final partitions keeps its final reads and its final write', async () => {
   const { record } = await run(Object.assign(new RingMap(), { electionNs: Infinity }));
   expect(record).toMatchObject({ notServed: [], finalWrite: { node: 'n1' }, tour: { served: 0 } });
   expect(record.tour?.faults.filter(({ stopNs }) => stopNs !== undefined)).toHaveLength(3);
@@ -101,10 +101,10 @@ test('an interruption heals the partition, and starts no other', async () => {
     system.onInject = () => runner.interrupt();
   });
   expect(changes).toEqual(['start partition n1', 'stop partition n1']);
-  expect(record).toMatchObject({ interrupted: true, obligations: [], tour: { served: 0 } });
+  expect(record).toMatchObject({ interrupted: true, requirements: [], tour: { served: 0 } });
 });
 
-test('a crash during the tour is recorded, and ends it', async () => {
+test('a crash during the final partitions is recorded, and ends it', async () => {
   const system = new RingMap();
   system.onInject = () => system.emit({ type: 'exit', node: 'n2', code: 1, signal: null, log: [] });
   const { record, changes } = await run(system);
@@ -112,7 +112,7 @@ test('a crash during the tour is recorded, and ends it', async () => {
   expect(record.crashes).toMatchObject([{ node: 'n2' }]);
 });
 
-test('the tour is left out if a node is unavailable', async () => {
+test('the final partitions are left out if a node is unavailable', async () => {
   const system = new RingMap();
   const status = (node: NodeName, done: (status: object) => void): void =>
     void system.at(system.nowNs(), () => done({ state: node === 'n3' ? 'joining' : 'serving' }));

@@ -1,7 +1,7 @@
 /**
  * Reads every key again from each majority. All nodes of a system with a leader serve the leader's copy, so the reads show
  * a replica that has diverged only after it has taken over. A read that is not served is ignored, because the final reads
- * have already tested the availability. The simulator makes no tour, so this may use promises.
+ * have already tested the availability. The simulator has no final partitions, so this may use promises.
  */
 import type { Op } from '../../../base/operation.ts';
 import type { Recorder } from '../../../history/recorder.ts';
@@ -12,30 +12,30 @@ import { MajorityReads } from '../../clients/majority-reads.ts';
 import type { FaultRecord } from '../faults/fault-record.ts';
 import { NemesisRun, type NemesisRunOptions } from '../faults/nemesis-run.ts';
 
-export interface FinalTourOptions extends Required<
+export interface FinalPartitionsOptions extends Required<
   Pick<NemesisRunOptions, 'system' | 'inject' | 'undo' | 'onChange'>
 > {
   readonly clientSystem: ClientSystem;
   readonly recorder: Recorder;
   readonly clock: { nowNs(): number };
-  /** Once this returns true, the tour heals its partition and ends. */
+  /** Once this returns true, this phase heals its partition and ends. */
   readonly isCancelled: () => boolean;
 }
 
-export interface TourRecord {
+export interface FinalPartitionsRecord {
   readonly faults: readonly FaultRecord[];
   /** The number of majorities that have served every key. */
   readonly served: number;
 }
 
-export class FinalTour {
-  readonly #options: FinalTourOptions;
+export class FinalPartitions {
+  readonly #options: FinalPartitionsOptions;
   /** Each partition has its own executor, because its reads decide when it ends. */
   readonly #executors: NemesisRun[] = [];
   #served = 0;
   #lastProcess = 0;
 
-  constructor(options: FinalTourOptions) {
+  constructor(options: FinalPartitionsOptions) {
     this.#options = options;
   }
 
@@ -43,8 +43,8 @@ export class FinalTour {
     return this.#options.isCancelled();
   }
 
-  /** It is undefined unless the tour has begun. */
-  get record(): TourRecord | undefined {
+  /** It is undefined unless the phase has begun. */
+  get record(): FinalPartitionsRecord | undefined {
     const faults = this.#executors.flatMap(({ records }) => records);
     return faults.length === 0 ? undefined : { faults, served: this.#served };
   }

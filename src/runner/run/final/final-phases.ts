@@ -1,6 +1,6 @@
 /**
  * The phases that follow the healing of all faults: waiting for the nodes to recover, the final reads, the final write,
- * and the comparison of the replicas or the final tour. They use callbacks, so that a simulated run takes no extra turns.
+ * and the comparison of the replicas or the final partitions. They use callbacks, so that a simulated run takes no extra turns.
  */
 import { duration, joinList } from '../../../base/format.ts';
 import type { NodeName, Op } from '../../../base/operation.ts';
@@ -14,7 +14,7 @@ import type { System } from '../../../cluster/system.ts';
 import { awaitServing, type NotRecovered } from './await-serving.ts';
 import { awaitStartup } from './await-startup.ts';
 import { awaitReplication, comparePeeks } from './compare-peeks.ts';
-import type { FinalTour } from './final-partitions.ts';
+import type { FinalPartitions } from './final-partitions.ts';
 import { type FinalWrite, finalWrite, listNodesServing } from './final-write.ts';
 import { type RepeatedReads, repeatFinalReads } from './repeat-final-reads.ts';
 import { needsReplicationWait } from '../../plan/history-header.ts';
@@ -32,7 +32,7 @@ export interface EndingRun {
   readonly load: Load;
   readonly monitor: ClusterMonitor;
   /** It is absent if other runs use the cluster, because its partitions would disturb their final phases. */
-  readonly tour: FinalTour | undefined;
+  readonly tour: FinalPartitions | undefined;
   readonly independentKeys?: boolean | undefined;
   readonly nemesis: Pick<RunNemesis, 'records' | 'damaged'>;
   isDone(): boolean;
@@ -87,8 +87,8 @@ export class FinalPhases {
     });
   }
 
-  /** The tour follows the final write, which would otherwise depend on how fast the system recovers from it. */
-  makeTour(done: () => void): void {
+  /** The final partitions follow the final write, which would otherwise depend on how fast the system recovers from it. */
+  runFinalPartitions(done: () => void): void {
     const run = this.#run;
     const { plan, system, load, tour } = run;
     const { tour: partitions = [], timeoutMs } = plan.final;
@@ -104,7 +104,7 @@ export class FinalPhases {
       run.note(`the final partitions were left out, because they need ${joinList(missing)}`);
       return done();
     }
-    run.enter('touring');
+    run.enter('partitioning');
     void tour.run(partitions, this.#listReads()).then(() => {
       // The cluster may outlive the run, so it gets time to recover.
       if (system.settled === undefined || tour.isOver) done();

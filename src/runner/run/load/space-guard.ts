@@ -7,7 +7,7 @@ import type { Target } from '../../../cluster/target.ts';
 import type { NodeInfo } from '../../../cluster/target/node-info.ts';
 import type { HistoryEvent } from '../../../history/event.ts';
 import type { Workload } from '../../clients/workload.ts';
-import type { Evidence, Obligation } from '../../requirements/requirement.ts';
+import type { Evidence, Requirement } from '../../requirements/requirement.ts';
 import type { PlanContext } from '../../plan/plan-context.ts';
 import type { Plan } from '../../plan/plan.ts';
 import type { RunControls, RunExtension } from '../run-extension.ts';
@@ -116,7 +116,7 @@ class SpaceGuard implements RunExtension, PayloadMeter {
     done();
   }
 
-  listObligations(): Obligation[] {
+  listRequirements(): Requirement[] {
     if (this.#plan.workload.payloads === undefined) return [];
     const { hasDeclined } = this.budget;
     const cause = hasDeclined ? `, because ${this.#describeLimit()}` : '';

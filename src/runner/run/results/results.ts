@@ -15,7 +15,7 @@ import {
   type LostHost,
 } from '../verdict/excused-exits.ts';
 import { listFaultsUnderLoad, type RunRecord } from '../run-record.ts';
-import type { StepCoverage } from '../../../nemesis/step-coverage.ts';
+import type { DiskCoverage } from '../../../nemesis/disk-coverage.ts';
 import { type FaultRecord, formatFaultRecord, measureFaultMs } from '../faults/fault-record.ts';
 import { countEpisodes, type EpisodeResults, findDefaultsNs } from '../episodes/episodes.ts';
 import { countHandovers } from '../faults/conditions/takeover.ts';
@@ -135,7 +135,7 @@ export interface Results
   readonly finalReads: number;
   /** The final write that tests recovery, if the run performed one. */
   readonly finalWrite?: RunRecord['finalWrite'];
-  /** The partitions of the final tour, which `faults` includes, and how many of their majorities served every key. */
+  /** The final partitions, which `faults` includes, and how many of their majorities served every key. */
   readonly finalTour?: { readonly partitions: number; readonly served: number };
   readonly operations: Readonly<Record<string, OperationMetrics>>;
   /** Client errors, most frequent first. `#` stands for a number that varies. */
@@ -144,7 +144,7 @@ export interface Results
   /** The handovers after which an update and a read succeeded, if the schedule has any. */
   readonly handovers?: number;
   readonly episodes?: EpisodeResults;
-  /** If the nodes were restarted without some knobs, the time of that restart and the knobs that stayed. */
+  /** If the nodes were restarted without some server settings, the time of that restart and those that stayed. */
   readonly defaults?: { readonly sinceMs: number; readonly keptKnobs: readonly string[] };
   /** The maintenance operations that ran in the background. */
   readonly maintenance?: RunRecord['maintenance'];
@@ -154,8 +154,8 @@ export interface Results
   readonly faultKinds: readonly KindAvailability[];
   /** What the schedules of an application's steps have covered. */
   readonly steps?: ExperimentCoverage;
-  /** With `--nemesis steps`, how often each disk step was seen, and how often a node was crashed before it. */
-  readonly diskSteps?: StepCoverage;
+  /** With `--nemesis steps`, how often each disk operation was seen, and how often a node was crashed before it. */
+  readonly diskSteps?: DiskCoverage;
   /** For a pass, the faults that it left out, such as `restart of redis` or `clock`. */
   readonly untested?: readonly string[];
   readonly service: { readonly longestGapMs: number; readonly longestGapNode: NodeName | null };
@@ -240,9 +240,9 @@ export function makeResults(parts: ResultParts): Results {
   const { tally, tour } = runRecord;
   const underLoad = listFaultsUnderLoad(runRecord);
   const faults = [...underLoad, ...(tour?.faults ?? [])];
-  // The tour abandons reads and leaves nodes without requests, so it would distort the outages.
-  const tourNs = tour?.faults[0]?.startNs ?? Infinity;
-  const liveEvents = events.filter((event) => isOnLiveHost(event) && event.time < tourNs);
+  // The final partitions abandon reads and leave nodes without requests, so they would distort the outages.
+  const partitionsNs = tour?.faults[0]?.startNs ?? Infinity;
+  const liveEvents = events.filter((event) => isOnLiveHost(event) && event.time < partitionsNs);
   const service = measureAvailability(
     plan.leaderOnly ? mergeNodes(plan, liveEvents, underLoad) : liveEvents,
     underLoad,
@@ -325,7 +325,7 @@ function describeDefaults(
 ): Results['defaults'] {
   const sinceNs = findDefaultsNs(faults);
   if (sinceNs === undefined) return undefined;
-  const keptKnobs = knobs.filter((knob) => !temporaryKnobs.includes(knob));
+  const keptKnobs = knobs.filter((serverSetting) => !temporaryKnobs.includes(serverSetting));
   return { sinceMs: Math.round(sinceNs / 1e6), keptKnobs };
 }
 

@@ -10,17 +10,17 @@ import {
   hasDynamicQuorum,
   type PlanContext,
 } from '../../plan/plan-context.ts';
-import { selectKnobs } from '../../plan/plan-server-settings.ts';
+import { selectServerSettings } from '../../plan/plan-server-settings.ts';
 import { listMaintenance } from '../../plan/plan-maintenance.ts';
 import type { Plan } from '../../plan/plan.ts';
 import { findDefaultsNs } from '../episodes/episodes.ts';
 import type { FaultRecord } from '../faults/fault-record.ts';
 
 const NEEDS_OWN_NODES = 'only possible if the run starts its own nodes';
-/** More knobs than this are only counted, to keep the summary short. */
-const MAX_NAMED_KNOBS = 3;
+/** More server settings than this are only counted, to keep the summary short. */
+const MAX_NAMED_SETTINGS = 3;
 
-/** Returns the members, maintenance operations, knobs and modes that the target declares and the run left out. */
+/** Returns the members, maintenance operations, server settings and modes that the target declares and the run left out. */
 export function listUnused(
   plan: Plan,
   faults: readonly FaultRecord[],
@@ -30,7 +30,7 @@ export function listUnused(
     describeMembers(plan, faults, context),
     describeMaintenance(plan, faults, context),
     describeDefaults(plan, faults),
-    describeKnobs(plan, context),
+    describeServerSettings(plan, context),
     describeModes(plan, context),
   ].filter((entry) => entry !== undefined);
 }
@@ -73,14 +73,19 @@ function describeDefaults(
   return `the default settings (${advice})`;
 }
 
-/** A knob counts as used if the nodes had one of its values, or the user's own value for the same setting. */
-function describeKnobs({ args = [], options }: Plan, context: PlanContext): string | undefined {
-  const unused = Object.entries(selectKnobs({ args, options: Object.keys(options) }, context))
+/** A server setting counts as used if the nodes had one of its values, or the user's own value for the same setting. */
+function describeServerSettings(
+  { args = [], options }: Plan,
+  context: PlanContext,
+): string | undefined {
+  const unused = Object.entries(
+    selectServerSettings({ args, options: Object.keys(options) }, context),
+  )
     .filter(([, values]) => !values.some((value) => value.args?.every((arg) => args.includes(arg))))
     .map(([name]) => `"${name}"`);
   if (unused.length === 0) return undefined;
   const knobs =
-    unused.length > MAX_NAMED_KNOBS
+    unused.length > MAX_NAMED_SETTINGS
       ? plural(unused.length, 'other server setting')
       : `the ${unused.length === 1 ? 'server setting' : 'server settings'} ${joinList(unused)}`;
   return `${knobs} (${ownsNodes(context) ? 'try hermes hunt' : NEEDS_OWN_NODES})`;

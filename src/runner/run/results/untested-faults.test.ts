@@ -49,7 +49,7 @@ test('a missing delay is listed if the nodes have links', () => {
   expect(list(DELAYED)).toEqual([]);
 });
 
-test('a sequence of moves that was not tried is listed with its reason', () => {
+test('a handover script that was not tried is listed with its reason', () => {
   const sequences = [
     { name: 'a' },
     { name: 'b', obstacle: 'no disk' },
@@ -108,7 +108,7 @@ test('a maintenance operation is listed unless it preceded a fault', () => {
   ]);
 });
 
-test('a knob is listed unless the seed or the user has set it', () => {
+test('a server setting is listed unless the seed or the user has set it', () => {
   const knobs = () => ({ cache: [{ args: ['--cache=1'] }], snapshots: [{ args: ['8'] }] });
   const listWith = (...args: string[]) => list(DELAYED, { args }, { knobs });
   expect(listWith()).toEqual(['the server settings "cache" and "snapshots" (try hermes hunt)']);
@@ -116,7 +116,7 @@ test('a knob is listed unless the seed or the user has set it', () => {
   expect(listWith('8', '--cache=7')).toEqual([]);
 });
 
-test('many knobs are counted, without the options that the plan sets', () => {
+test('many server settings are counted, without the options that the plan sets', () => {
   const values = ['a', 'b', 'c', 'd', 'e'].map((name) => [name, [{ options: [`${name}=1`] }]]);
   const knobs = () => Object.fromEntries(values);
   expect(list(DELAYED, { options: { a: 1 } }, { knobs })).toEqual([

@@ -11,7 +11,7 @@ import { listUntestedPhases } from '../episodes/episodes.ts';
 import type { FaultRecord } from '../faults/fault-record.ts';
 import { listUndeclared, listUnused } from './untested-declarations.ts';
 
-/** Returns the supported or owed kinds that never took effect, after the services that never restarted although others did. */
+/** Returns the supported or required kinds that never took effect, after the services that never restarted although others did. */
 export function listUntestedFaults(
   plan: Plan,
   faults: readonly FaultRecord[],
@@ -20,12 +20,13 @@ export function listUntestedFaults(
   const { services, owedFaults = [], omittedActions = {} } = plan;
   const { capabilities } = context;
   const effective = faults.filter(({ bitten }) => bitten);
-  // A plain run would have these kinds if the machine supported them, such as a power loss without FUSE.
+  // A default run would have these kinds if the machine supported them, such as a power loss without FUSE.
   const unsupported = listKindsNeeding('mountedDisks', 'faultPoints').filter(
     (kind) => kind in omittedActions && capabilities[kind] !== true,
   );
   const isExpected = (kind: FaultKind): boolean =>
-    [true, EXCLUDED].includes(capabilities[kind]) || owedFaults.some((owed) => owed.kind === kind);
+    [true, EXCLUDED].includes(capabilities[kind]) ||
+    owedFaults.some((required) => required.kind === kind);
   const kinds = FAULT_KINDS.filter(
     (kind) =>
       KINDS[kind].common &&
@@ -50,15 +51,15 @@ export function listUntestedFaults(
       ([reason, same]) => `${joinList(same)} (${reason})`,
     ),
     ...(hasLinks && !hasDelay && !plan.workload.isTest ? ['link:delay'] : []),
-    ...(hasHandovers(plan.faults) ? listUntestedMoves(plan, faults) : []),
+    ...(hasHandovers(plan.faults) ? listUntestedScripts(plan, faults) : []),
     ...listUntestedPhases(plan, faults, context),
     ...listUnused(plan, faults, context),
     ...listUndeclared(plan, context),
   ];
 }
 
-/** Returns the sequences of moves that were impossible or did not fit, and their crash if it never took effect. */
-function listUntestedMoves(
+/** Returns the handover scripts that were impossible or did not fit, and their crash if it never took effect. */
+function listUntestedScripts(
   { sequences = [], faults: planned }: Plan,
   faults: readonly FaultRecord[],
 ): string[] {

@@ -20,10 +20,10 @@ export function explainStartError(error: unknown, plan: Plan, context: PlanConte
     return error;
   const tail = error instanceof NotReadyError ? selectTail(error.log) : [];
   const log = tail.length > 0 && ['Its log ends with:', ...tail].join('\n  ');
-  const knobs =
+  const serverSettings =
     plan.knobs &&
     `The seed chose the settings ${plan.knobs.join(' ')}. To test the defaults instead, run hermes fuzz with --no-knobs.`;
-  const additions = [log, knobs, usesProxies(plan, context) && HINT].filter(Boolean);
+  const additions = [log, serverSettings, usesProxies(plan, context) && HINT].filter(Boolean);
   if (additions.length === 0) return error;
   return new UserError(error.message, [error.hint, ...additions].filter(Boolean).join('\n'));
 }

@@ -1,7 +1,7 @@
 /** The input of the rules of the verdict. */
 import type { Anomaly, Verdict } from '../../../checkers/verdict.ts';
 import type { Finding } from '../../requirements/finding.ts';
-import type { Obligation } from '../../requirements/requirement.ts';
+import type { Requirement } from '../../requirements/requirement.ts';
 import type { Panic } from '../logs/panics.ts';
 import type { RunRecord } from '../run-record.ts';
 
@@ -27,7 +27,7 @@ export interface RunContext {
 export interface RunFacts extends RunEvents, RunContext {
   /** The verdict on the history. */
   readonly checked: Verdict;
-  readonly unmet: readonly Obligation[];
+  readonly unmet: readonly Requirement[];
   /** The findings of the earlier rules, and the verdict that follows from them. */
   readonly findings: readonly Finding[];
   readonly verdict: Verdict;

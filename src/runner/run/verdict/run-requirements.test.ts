@@ -11,13 +11,13 @@ const BUSY = { responded: 1000, succeeded: 900, contended: 100 };
 function qualifyPass(
   verdict: Valid,
   run: { faults: FaultRecord[]; updates: typeof BUSY },
-  requirements: object,
+  criteria: object,
 ) {
   const quiet = { crashes: [], notRecovered: [], notServed: [], interrupted: false };
   return decideRunVerdict(
     verdict,
     { ...quiet, ...run },
-    { allowMissingFaults: false, ...requirements },
+    { allowMissingFaults: false, ...criteria },
   );
 }
 
@@ -33,8 +33,8 @@ function fault(kind: Fault['kind'], ms: number, nodes: Fault['nodes'] = ['n1']):
 
 test('a run with contention, long faults and a failover is an unqualified pass', () => {
   const run = { updates: BUSY, faults: [fault('pause', 4000)], leaderChanges: 1 };
-  const requirements = { outlastMs: 3000, canFailOver: true, needsContention: true };
-  expect(qualifyPass(VALID, run, requirements)).toBe(VALID);
+  const criteria = { outlastMs: 3000, canFailOver: true, needsContention: true };
+  expect(qualifyPass(VALID, run, criteria)).toBe(VALID);
 });
 
 test.each([
@@ -57,8 +57,8 @@ test.each([
   [{ faults: [fault('kill', 100)], leaderChanges: 0 }, /never changed.*partition:leader/],
   [{ faults: [fault('partition', 4000, 'leader')], leaderChanges: 0 }, /never changed.*--failover/],
 ])('case %# is a weak pass that names a flag', (run, reason) => {
-  const requirements = { outlastMs: 3000, canFailOver: true, needsContention: true };
-  expect(qualifyPass(VALID, { updates: BUSY, faults: [], ...run }, requirements)).toEqual({
+  const criteria = { outlastMs: 3000, canFailOver: true, needsContention: true };
+  expect(qualifyPass(VALID, { updates: BUSY, faults: [], ...run }, criteria)).toEqual({
     ...VALID,
     weak: true,
     weakReason: expect.stringMatching(reason),

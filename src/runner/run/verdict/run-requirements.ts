@@ -1,16 +1,16 @@
-/** Lists what a run failed to show: that its faults took effect, that it had a chance to fail, and what its extensions owe. */
+/** Lists what a run failed to show: that its faults took effect, that it had a chance to fail, and what its extensions require. */
 import { count, duration, joinList, plural } from '../../../base/format.ts';
 import type { MissingNode } from '../../../cluster/system.ts';
 import { isDiskSchedule } from '../../../nemesis/fault.ts';
 import { findHandover, isHandover } from '../../../nemesis/timing-access.ts';
-import { checkDataFaulted, checkDiskSteps } from '../../requirements/fault-targets.ts';
+import { checkDataFaulted, checkDiskOperations } from '../../requirements/fault-targets.ts';
 import { KINDS } from '../../../nemesis/kinds.ts';
-import { findUnmet, type Obligation } from '../../requirements/requirement.ts';
+import { findUnmet, type Requirement } from '../../requirements/requirement.ts';
 import {
   addStartedKinds,
   findMissingFaults,
   listEffects,
-  oweKinds,
+  requireKinds,
   SHORTEN_SHUTDOWN,
 } from '../../requirements/required-faults.ts';
 import { checkOutage, checkSchedule } from '../../requirements/required-service.ts';
@@ -21,12 +21,12 @@ import { listUntried } from '../faults/coverage.ts';
 import { countHandovers } from '../faults/conditions/takeover.ts';
 import type { RunContext, RunEvents } from './run-facts.ts';
 
-export interface Requirements {
+export interface PassCriteria {
   /** Whether the run may be valid even if a kind of fault never took effect (`--allow-missing-faults`). */
   readonly allowMissingFaults: boolean;
   /** Whether too few updates make the verdict unknown. A batch or a hunt counts them as a whole, and a replay is exempt. */
   readonly standsAlone?: boolean;
-  /** By default, the run owes the kinds of the faults that it has recorded. */
+  /** By default, the run requires the kinds of the faults that it has recorded. */
   readonly owedFaults?: Plan['owedFaults'];
   readonly services?: Plan['services'];
   /** Whether the run enumerates its cases, so that the number of updates says nothing about its strength. */
@@ -40,8 +40,8 @@ export interface Requirements {
   readonly outage?: RunContext['outage'];
   /** The schedule, and the coverage that was to end it. */
   readonly schedule?: Pick<Plan, 'faults' | 'coverage'>;
-  /** The obligations that were already unmet when the run began. */
-  readonly unmet?: readonly Obligation[] | undefined;
+  /** The requirements that were already unmet when the run began. */
+  readonly unmet?: readonly Requirement[] | undefined;
 }
 
 /** If a smaller share of the updates that got a response succeeds, they rarely expose a bug. */
@@ -50,40 +50,40 @@ const MIN_CONTENDED = 5;
 const MIN_FAILED_UPDATES = 20;
 const MIN_HANDOVERS = 3;
 
-export function listUnmet(run: RunEvents, requirements: Requirements): Obligation[] {
+export function listUnmet(run: RunEvents, criteria: PassCriteria): Requirement[] {
   const planned = run.faults.map(({ fault }) => fault);
-  const owedFaults = addStartedKinds(requirements.owedFaults, run.faults) ?? oweKinds(planned);
+  const owedFaults = addStartedKinds(criteria.owedFaults, run.faults) ?? requireKinds(planned);
   const faults = [
-    isDiskSchedule(planned) ? checkDiskSteps(run.faults) : undefined,
+    isDiskSchedule(planned) ? checkDiskOperations(run.faults) : undefined,
     ...findMissingFaults(owedFaults, listEffects(run.faults)),
-    checkDataFaulted(run.faults, requirements.services, run.interrupted),
+    checkDataFaulted(run.faults, criteria.services, run.interrupted),
   ];
   const exercise = [
-    checkVacuity(run, requirements) ?? checkUpdates(run, requirements) ?? checkLastUpdates(run),
-    checkCoverage(run, requirements) ??
-      checkHandovers(run, requirements) ??
-      checkFaultLength(run, requirements) ??
-      checkFailover(run, requirements),
+    checkVacuity(run, criteria) ?? checkUpdates(run, criteria) ?? checkLastUpdates(run),
+    checkCoverage(run, criteria) ??
+      checkHandovers(run, criteria) ??
+      checkFaultLength(run, criteria) ??
+      checkFailover(run, criteria),
   ];
   // A failure to recover ends the faults, and so it is the cause of the missing ones.
-  const rank = ({ reason }: Obligation): number => Number(reason !== 'not-recovered');
+  const rank = ({ reason }: Requirement): number => Number(reason !== 'not-recovered');
   return [
-    ...(requirements.unmet ?? []),
+    ...(criteria.unmet ?? []),
     ...(run.missingNodes ?? []).map(describeMissingNode),
     checkOutage(run.longOutage) ?? checkSchedule(run.shortfall),
     checkJoins(run),
     checkUpgradeShutdowns(run),
-    checkMaxOutage(run, requirements),
-    ...(requirements.allowMissingFaults ? [] : faults),
-    ...(requirements.isSystematic === true ? [] : exercise),
-    ...findUnmet(run.obligations ?? [], run.evidence ?? []),
+    checkMaxOutage(run, criteria),
+    ...(criteria.allowMissingFaults ? [] : faults),
+    ...(criteria.isSystematic === true ? [] : exercise),
+    ...findUnmet(run.requirements ?? [], run.evidence ?? []),
   ]
     .filter((unmet) => unmet !== undefined)
     .toSorted((a, b) => rank(a) - rank(b));
 }
 
 /** Without the declaration, the system may never have promised that a removed node can return with its data. */
-function describeMissingNode({ node, text, returnsEmpty }: MissingNode): Obligation {
+function describeMissingNode({ node, text, returnsEmpty }: MissingNode): Requirement {
   return {
     name: `the return of ${node}`,
     level: returnsEmpty ? 'requested' : 'default',
@@ -96,7 +96,7 @@ function describeMissingNode({ node, text, returnsEmpty }: MissingNode): Obligat
 }
 
 /** A join has an error only if it failed while no other fault cut off or stopped nodes. */
-function checkJoins({ faults }: RunEvents): Obligation | undefined {
+function checkJoins({ faults }: RunEvents): Requirement | undefined {
   const failed = faults.find(({ counters, error }) => error && counters['joined'] === 0);
   if (failed?.error === undefined) return undefined;
   return {
@@ -109,7 +109,7 @@ function checkJoins({ faults }: RunEvents): Obligation | undefined {
 }
 
 /** A node that was killed has still been upgraded, but not as an operator would do it. */
-function checkUpgradeShutdowns({ faults }: RunEvents): Obligation | undefined {
+function checkUpgradeShutdowns({ faults }: RunEvents): Requirement | undefined {
   const forced = faults.find(
     ({ fault, counters }) => fault.kind === 'upgrade' && counters['forced'],
   );
@@ -119,7 +119,7 @@ function checkUpgradeShutdowns({ faults }: RunEvents): Obligation | undefined {
 }
 
 /** `--max-outage` could not have failed unless each fault that tests the failover has lasted until its own end. */
-function checkMaxOutage({ faults }: RunEvents, { outage }: Requirements): Obligation | undefined {
+function checkMaxOutage({ faults }: RunEvents, { outage }: PassCriteria): Requirement | undefined {
   const attempts = Map.groupBy(faults.filter(isFailoverTest), ({ fault }) => String(fault.nodes));
   const tests = [...attempts.values()].flatMap((each) => each.slice(-1));
   const unfinished = tests.find(
@@ -149,8 +149,8 @@ function checkMaxOutage({ faults }: RunEvents, { outage }: Requirements): Obliga
 
 function checkVacuity(
   { updates }: RunEvents,
-  { needsContention }: Requirements,
-): Obligation | undefined {
+  { needsContention }: PassCriteria,
+): Requirement | undefined {
   if (updates?.succeeded === 0)
     return describeShortfall(
       'No operation changed any data, so the check could not have failed',
@@ -167,8 +167,8 @@ function checkVacuity(
 
 function checkUpdates(
   { updates }: RunEvents,
-  { needsContention, standsAlone }: Requirements,
-): Obligation | undefined {
+  { needsContention, standsAlone }: PassCriteria,
+): Requirement | undefined {
   if (updates === undefined) return undefined;
   const { responded, succeeded, contended } = updates;
   const few = checkUpdateCount(succeeded);
@@ -188,7 +188,7 @@ function checkUpdates(
 }
 
 /** hermes cannot repeat a custom update as the final write, so only the load shows whether the system has recovered. */
-function checkLastUpdates({ failedUpdates = 0 }: RunEvents): Obligation | undefined {
+function checkLastUpdates({ failedUpdates = 0 }: RunEvents): Requirement | undefined {
   if (failedUpdates < MIN_FAILED_UPDATES) return undefined;
   return describeShortfall(
     `the last ${count(failedUpdates)} updates failed, so the system may not have recovered`,
@@ -198,8 +198,8 @@ function checkLastUpdates({ failedUpdates = 0 }: RunEvents): Obligation | undefi
 
 function checkFaultLength(
   { faults }: RunEvents,
-  { outlastMs = 0 }: Requirements,
-): Obligation | undefined {
+  { outlastMs = 0 }: PassCriteria,
+): Requirement | undefined {
   const stalls = faults.filter(
     ({ fault, bitten }) => bitten && KINDS[fault.kind].leaderOutage === 'stall',
   );
@@ -213,8 +213,8 @@ function checkFaultLength(
 
 function checkHandovers(
   { faults }: RunEvents,
-  { canFailOver, hasHandovers }: Requirements,
-): Obligation | undefined {
+  { canFailOver, hasHandovers }: PassCriteria,
+): Requirement | undefined {
   if (hasHandovers !== true || canFailOver !== true) return undefined;
   const handovers = countHandovers(faults);
   if (handovers >= MIN_HANDOVERS) return undefined;
@@ -226,25 +226,25 @@ function checkHandovers(
   );
 }
 
-function checkCoverage(run: RunEvents, requirements: Requirements): Obligation | undefined {
-  const { coverage, faults = [] } = requirements.schedule ?? {};
+function checkCoverage(run: RunEvents, criteria: PassCriteria): Requirement | undefined {
+  const { coverage, faults = [] } = criteria.schedule ?? {};
   if (coverage === undefined || run.interrupted) return undefined;
   const required = faults.filter(isHandover).slice(0, coverage.handovers);
   const names = required.flatMap((fault) => findHandover(fault)?.completes ?? []);
   const untried = listUntried(names, run.faults).map((name) => `"${name}"`);
   if (untried.length === 0) return undefined;
-  const moves = `the partition sequences ${joinList(untried)}`;
+  const scripts = `the partition sequences ${joinList(untried)}`;
   if (run.faults.every(({ stopNs = 0 }) => stopNs < coverage.limitNs))
     return describeShortfall(
-      `the load ended before ${moves}`,
+      `the load ended before ${scripts}`,
       'raise --ops, or let a custom workload continue',
     );
   const limit = duration(Math.round(coverage.limitNs / 1e6));
   // Handovers that fail are the usual reason why the time has run out.
   return (
-    checkHandovers(run, requirements) ??
+    checkHandovers(run, criteria) ??
     describeShortfall(
-      `the faults reached their limit of ${limit} before ${moves}`,
+      `the faults reached their limit of ${limit} before ${scripts}`,
       'raise --failover, with which the limit grows',
     )
   );
@@ -252,8 +252,8 @@ function checkCoverage(run: RunEvents, requirements: Requirements): Obligation |
 
 function checkFailover(
   { faults, leaderChanges }: RunEvents,
-  { canFailOver }: Requirements,
-): Obligation | undefined {
+  { canFailOver }: PassCriteria,
+): Requirement | undefined {
   const outages = faults.filter(
     ({ fault, bitten }) => bitten && KINDS[fault.kind].leaderOutage !== undefined,
   );
@@ -269,7 +269,7 @@ function checkFailover(
 function describeShortfall(
   problem: string,
   remedy: string,
-  level: Obligation['level'] = 'default',
-): Obligation {
+  level: Requirement['level'] = 'default',
+): Requirement {
   return { name: 'a chance to fail', level, reason: 'nothing-to-check', problem, remedy };
 }

@@ -186,7 +186,7 @@ describe('the verdict of a run', () => {
   });
 
   test.each([false, true])(
-    'owes the faults that it did not reach (interrupted: %s)',
+    'requires the faults that it did not reach (interrupted: %s)',
     (interrupted) => {
       const late = record('kill', false, false);
       const faults = [record('pause', true), { ...late, fault: withSequence(late.fault, 0) }];

@@ -12,7 +12,7 @@ import { explainWeakExits, groupExits } from './excused-exits.ts';
 import { excuseExhaustion } from './payload-verdict.ts';
 import { findInternal, findStuck, listCrashes, listViolations } from './run-anomalies.ts';
 import type { RunContext, RunEvents, RunFacts } from './run-facts.ts';
-import { listUnmet, type Requirements } from './run-requirements.ts';
+import { listUnmet, type PassCriteria } from './run-requirements.ts';
 import * as doubts from './unknown-reasons.ts';
 import { excuseUnsupportedCall } from './unsupported-call.ts';
 
@@ -61,7 +61,7 @@ const RULES: readonly Rule[] = [
 export function decideRunVerdict(
   checked: Verdict,
   run: RunEvents,
-  options: Requirements & RunContext,
+  options: PassCriteria & RunContext,
 ): Verdict {
   const facts = { ...run, ...options, checked, unmet: listUnmet(run, options) };
   let findings: readonly Finding[] = [];

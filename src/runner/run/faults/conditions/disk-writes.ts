@@ -5,15 +5,15 @@
 import type { NodeName } from '../../../../base/operation.ts';
 import { sleep } from '../../../../base/timers.ts';
 import type { SystemDisks } from '../../../../cluster/system.ts';
-import { ANY_SYNC, SAME_WRITE_MS } from '../../../../nemesis/disk-steps.ts';
+import { ANY_SYNC, SAME_WRITE_MS } from '../../../../nemesis/disk-operations.ts';
 import type { DiskWritesWait } from '../../../../nemesis/timing.ts';
 import { type FaultState, isCrashed } from '../fault-state.ts';
 import { awaitRestart } from './await-restart.ts';
 import type { Condition, ConditionContext } from './condition.ts';
 
 const POLL_NS = 10e6;
-/** A trap is set again after this long, so that it does not stay behind for long when its handover has ended. */
-const TRAP_TIMEOUT_MS = 500;
+/** A breakpoint is set again after this long, so that it does not stay behind for long when its handover has ended. */
+const BREAKPOINT_TIMEOUT_MS = 500;
 
 export function whenWritten(
   trigger: DiskWritesWait,
@@ -27,7 +27,7 @@ export function whenWritten(
   const count = (): void => {
     if (trigger.stallMs !== undefined && disks !== undefined)
       // A request fails only if the disk is lost, which ends the run.
-      trapWrites(disks, node, trigger, isOver, begin).catch(() => {});
+      breakAtWrites(disks, node, trigger, isOver, begin).catch(() => {});
     else if (trigger.count === 0) begin();
     else watchWrites(run, node, trigger, isOver, begin);
   };
@@ -56,8 +56,8 @@ function watchWrites(
   });
 }
 
-/** Lets `count` syncs pass, and begins the crash while the next one is stalled. The crash removes that trap. */
-async function trapWrites(
+/** Lets `count` syncs pass, and begins the crash while the next one is stalled. The crash removes that breakpoint. */
+async function breakAtWrites(
   disks: SystemDisks,
   node: NodeName,
   { count, stallMs = 0 }: DiskWritesWait,
@@ -67,13 +67,16 @@ async function trapWrites(
   for (let writes = 0; !isOver();) {
     const isLast = writes === count;
     await disks.request(node, {
-      op: 'trap',
-      trap: { step: ANY_SYNC, stallMs: isLast ? stallMs : 0 },
+      op: 'breakpoint',
+      breakpoint: { step: ANY_SYNC, stallMs: isLast ? stallMs : 0 },
     });
-    const { detail } = await disks.request(node, { op: 'await-trap', timeoutMs: TRAP_TIMEOUT_MS });
+    const { detail } = await disks.request(node, {
+      op: 'await-breakpoint',
+      timeoutMs: BREAKPOINT_TIMEOUT_MS,
+    });
     if (detail === undefined) continue;
     if (isLast && !isOver()) return begin();
-    await disks.request(node, { op: 'trap' });
+    await disks.request(node, { op: 'breakpoint' });
     await sleep(SAME_WRITE_MS);
     writes += 1;
   }

@@ -109,7 +109,7 @@ function startActivity(
       // `BulkLoad` follows the faults itself, because each of the runs that share a cluster has its own.
       return;
     case 'maintenance':
-      // The wait for a disk operation starts the maintenance itself, because it must see a call before it sets its trap.
+      // The wait for a disk operation starts the maintenance itself, because it must see a call before it sets its breakpoint.
       if (findWait(entry.fault, 'disk-operation') !== undefined) return;
       return run.at(dueNs - MAINTENANCE_LEAD_NS, () => {
         void moments.maintain(entry, () => endsMaintenance(entry, run));

@@ -100,11 +100,11 @@ export function whenDiskOperation(
     else if (wait.orSkip) run.skip(entry);
     else proceed('timeout');
   };
-  const setTrap = (): void => void moments.awaitDiskOperation(wait, entry, state, conclude);
+  const setBreakpoint = (): void => void moments.awaitDiskOperation(wait, entry, state, conclude);
   const arm = (): void => {
     if (isInEpisode(entry.fault) && !wait.at.inRecovery) run.raiseLoad(entry);
-    if (findActivity(entry.fault, 'large-values') === undefined) setTrap();
-    else run.at(run.nowNs() + LARGE_VALUES_LEAD_NS, setTrap);
+    if (findActivity(entry.fault, 'large-values') === undefined) setBreakpoint();
+    else run.at(run.nowNs() + LARGE_VALUES_LEAD_NS, setBreakpoint);
   };
   return { arm };
 }

@@ -1,4 +1,4 @@
-/** Adds to the evidence of a failure the disk steps at which nodes were crashed just before it. */
+/** Adds to the evidence of a failure the disk operations at which nodes were crashed just before it. */
 import { formatSeconds } from '../../../base/format.ts';
 import type { Anomaly, Verdict } from '../../../checkers/verdict.ts';
 import type { History } from '../../../history/event.ts';
@@ -6,10 +6,10 @@ import { formatMoment } from '../../../nemesis/fault-text.ts';
 import { summarizeRecord, type FaultRecord } from '../faults/fault-record.ts';
 import type { RunRecord } from '../run-record.ts';
 
-/** The last crash often only reveals what an earlier one of its chain has left behind. */
+/** The last crash often only reveals what an earlier one of its sequence has left behind. */
 const MAX_NAMED = 3;
 
-export function nameDiskSteps(
+export function nameDiskOperations(
   verdict: Verdict,
   run: Pick<RunRecord, 'faults' | 'crashes' | 'knownCrashes' | 'notRecovered'>,
   { events }: Pick<History, 'events'>,
@@ -21,9 +21,12 @@ export function nameDiskSteps(
     if (verdict.reason !== 'not-recovered' && verdict.reason !== 'not-served') return verdict;
     const fromNs = findOutageStart(verdict);
     if (fromNs !== undefined)
-      return { ...verdict, why: appendSteps(verdict.why, atSteps, undefined, fromNs) };
+      return { ...verdict, why: appendCrashes(verdict.why, atSteps, undefined, fromNs) };
     const node = notRecovered[0]?.node;
-    return { ...verdict, why: appendSteps(verdict.why, selectOnset(atSteps, events, node), node) };
+    return {
+      ...verdict,
+      why: appendCrashes(verdict.why, selectOnset(atSteps, events, node), node),
+    };
   }
   const anomalies = verdict.anomalies.map((anomaly): Anomaly => {
     // The report lists the faults near the operations that an anomaly cites.
@@ -33,7 +36,7 @@ export function nameDiskSteps(
       knownCrashes.find((each) => each.node === node && each.anomaly.form === anomaly.form) ??
       crashes.find((each) => each.node === node);
     const endNs = anomaly.type === 'outage' ? findOutageStart(anomaly) : crash?.timeNs;
-    return { ...anomaly, why: appendSteps(anomaly.why, atSteps, node, endNs) };
+    return { ...anomaly, why: appendCrashes(anomaly.why, atSteps, node, endNs) };
   });
   return { ...verdict, anomalies };
 }
@@ -54,7 +57,7 @@ function selectOnset(
 }
 
 /** If the failure is that of one node, only the crashes of that node are named. */
-function appendSteps(
+function appendCrashes(
   why: string,
   faults: readonly FaultRecord[],
   node: unknown,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { toPattern } from './step-names.ts';
+import { toPattern } from './operation-names.ts';
 
 test.each([
   ['wal/0000000000000001-00000000000000af.wal', 'wal/*.wal'],

@@ -46,7 +46,7 @@ function withCaveats(faultCaveats: object): object {
   return { modes: [{ ...LINEARIZABLE, faultCaveats }] };
 }
 
-test('chains have up to three crashes of one node, each in the recovery from the previous one', () => {
+test('sequences have up to three crashes of one node, each in the recovery from the previous one', () => {
   const chains: Fault[][] = [];
   for (const fault of plan('steps').flat())
     if (findWait(fault, 'disk-operation')?.at.inRecovery) chains.at(-1)?.push(fault);

@@ -1,4 +1,4 @@
-/** Follows a defect at a disk step from a hunt to its recipe, and tries every maintenance operation on the real servers. */
+/** Follows a defect at a disk operation from a hunt to its recipe, and tries every maintenance operation on the real servers. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
@@ -32,7 +32,7 @@ async function hermes<T>(line: string, goal?: RegExp): Promise<T> {
 const skipped = mount === true ? '' : ` (skipped: ${mount})`;
 
 describe.runIf(mount === true)(`on FUSE${skipped}`, { timeout: 600_000 }, () => {
-  test('a hunt finds the step that loses data, and its recipe names the step', async () => {
+  test('a hunt finds the operation that loses data, and its recipe names the operation', async () => {
     const target = join(import.meta.dirname, '../src/cli/log-store.case.ts');
     const { diagnosis, coverage } = await hermes<HuntResult>(
       `hunt --target ${target} --nemesis steps --for 4m --jobs 2 --seed 1 --verbose`,
@@ -45,7 +45,7 @@ describe.runIf(mount === true)(`on FUSE${skipped}`, { timeout: 600_000 }, () => 
     expect(await hermes(`replay ${recipe?.dir}`)).toMatchObject({ reproduced: true });
   });
 
-  test("steps find the built-in store's unsynced log", async () => {
+  test("operations find the built-in store's unsynced log", async () => {
     const flags = '--protocol abd --bug unsynced-log --nodes 1 --concurrency 24 --keys 4';
     const { valid } = await hermes<Results>(
       `fuzz ${flags} --nemesis steps --time-limit 200 --stop-on-violation --seed 1`,

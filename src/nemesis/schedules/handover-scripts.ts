@@ -1,14 +1,14 @@
 /**
- * Chooses the moves of a run with handovers. Consecutive majorities share one node, so all that a majority learns about
- * the previous one passes through that node. A move says which node that is, and how much it gets to learn.
+ * Chooses the scripted handovers of a run. Consecutive majorities share one node, so all that a majority learns about
+ * the previous one passes through that node. A specification says which node that is, and how much it gets to learn.
  */
 import { given } from '../../base/given.ts';
 import type { NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import { minority } from '../draw.ts';
-import type { MoveSequence } from '../fault.ts';
+import type { HandoverScript } from '../fault.ts';
 
-export interface Move {
+export interface HandoverSpec {
   /** The updates that the majority must acknowledge. The default is one. */
   readonly updates?: 'none' | 'many';
   /** If set, the node that was shared last time is shared again, so the majority before the previous one returns. */
@@ -21,14 +21,14 @@ export interface Move {
   readonly floods?: true;
   /** Whether the nodes that are cut off are asked to remove the others, or the majority to replace one of those nodes. */
   readonly changes?: 'shrink' | 'replace';
-  /** If set, the shared node crashes as the move starts. */
+  /** If set, the shared node crashes as the handover starts. */
   readonly crashesShared?: true;
-  /** The name of the sequence whose last move this is. */
+  /** The name of the sequence whose last handover this is. */
   readonly completes?: string;
 }
 
-/** The reasons why a run cannot make certain moves. */
-export interface MoveObstacles {
+/** The reasons why a run cannot follow certain scripts. */
+export interface ScriptObstacles {
   readonly withholding?: string | undefined;
   readonly crash?: string | undefined;
 }
@@ -43,7 +43,7 @@ export interface Sides {
 }
 
 /** Each sequence starts with a complete handover, after which the shared node usually leads. */
-const SEQUENCES: Readonly<Record<string, readonly Move[]>> = {
+const SEQUENCES: Readonly<Record<string, readonly HandoverSpec[]>> = {
   // The leader gets other followers, and is cut off at their first acknowledgement.
   'new followers': [{ updates: 'many' }, { swingsBack: true }],
   'crash during catch-up': [{ updates: 'many' }, { swingsBack: true, crashesAfter: 1 }],
@@ -59,11 +59,11 @@ const SEQUENCES: Readonly<Record<string, readonly Move[]>> = {
 };
 
 /**
- * These moves follow each other in this order, and each change stays in force until the last one ends. A majority of the
+ * These handovers follow each other in this order, and each change stays in force until the last one ends. A majority of the
  * new members is then cut off from a majority of the old ones, in which only the shared node knows of the changes.
  */
-const MEMBER_SEQUENCES: Readonly<Record<string, readonly Move[]>> = {
-  // The first move keeps the leader and reconnects its predecessor, so that only one node can accept the requests.
+const MEMBER_SEQUENCES: Readonly<Record<string, readonly HandoverSpec[]>> = {
+  // The first handover keeps the leader and reconnects its predecessor, so that only one node can accept the requests.
   'removals by a deposed leader': [
     { swingsBack: true, keepsRunning: true },
     { changes: 'shrink', keepsRunning: true, floods: true },
@@ -74,37 +74,37 @@ const MEMBER_SEQUENCES: Readonly<Record<string, readonly Move[]>> = {
 /** The leader of this sequence stays in the next majority, which saves the membership changes an election. */
 const BEFORE_MEMBERS = 'new followers';
 
-export const ROUND_MOVES = Object.values(SEQUENCES).flat().length;
+export const ROUND_HANDOVERS = Object.values(SEQUENCES).flat().length;
 
-/** Returns whether the move may end before the majority has taken over, or immediately afterwards. */
-export function isBrief(move: Move): boolean {
-  const { updates, swingsBack, crashesAfter } = move;
+/** Returns whether the handover may end before the majority has taken over, or immediately afterwards. */
+export function isBrief(spec: HandoverSpec): boolean {
+  const { updates, swingsBack, crashesAfter } = spec;
   // Any requested change may commit, and leave the connected nodes without a quorum.
-  if (hasChangedMembers(move)) return true;
+  if (hasChangedMembers(spec)) return true;
   return updates === 'none' || swingsBack === true || crashesAfter !== undefined;
 }
 
 export function listSequences(
-  { withholding, crash }: MoveObstacles,
+  { withholding, crash }: ScriptObstacles,
   changesMembers: boolean,
-): MoveSequence[] {
+): HandoverScript[] {
   const sequences = { ...SEQUENCES, ...(changesMembers && MEMBER_SEQUENCES) };
-  return Object.entries(sequences).map(([name, moves]) => {
-    const withholds = moves.some(({ updates }) => updates === 'none');
-    const crashes = moves.some((move) => move.crashesAfter !== undefined || move.crashesShared);
+  return Object.entries(sequences).map(([name, specs]) => {
+    const withholds = specs.some(({ updates }) => updates === 'none');
+    const crashes = specs.some((spec) => spec.crashesAfter !== undefined || spec.crashesShared);
     return { name, ...given({ obstacle: withholds ? withholding : crashes ? crash : undefined }) };
   });
 }
 
 /** Returns the names of the possible sequences in a random order, without those that change the membership. */
-export function drawRound(random: Random, sequences: readonly MoveSequence[]): string[] {
+export function drawRound(random: Random, sequences: readonly HandoverScript[]): string[] {
   return random.shuffle(listPossible(sequences, SEQUENCES));
 }
 
 /** Appends the possible membership changes to a round. */
 export function addMemberChanges(
   names: readonly string[],
-  sequences: readonly MoveSequence[],
+  sequences: readonly HandoverScript[],
 ): readonly string[] {
   const changes = listPossible(sequences, MEMBER_SEQUENCES);
   if (changes.length === 0) return names;
@@ -114,46 +114,46 @@ export function addMemberChanges(
 /** Puts the possible membership changes before the other sequences of a round, so that a short time limit reaches them. */
 export function startWithMemberChanges(
   names: readonly string[],
-  sequences: readonly MoveSequence[],
+  sequences: readonly HandoverScript[],
 ): readonly string[] {
   const changes = listPossible(sequences, MEMBER_SEQUENCES);
   if (changes.length === 0) return names;
   return [BEFORE_MEMBERS, ...changes, ...names.filter((name) => name !== BEFORE_MEMBERS)];
 }
 
-export function listMoves(names: readonly string[]): Move[] {
+export function listScriptedHandovers(names: readonly string[]): HandoverSpec[] {
   return names.flatMap((name) => {
-    const moves = getMoves(name);
-    return moves.with(-1, { ...moves.at(-1), completes: name });
+    const specs = getScript(name);
+    return specs.with(-1, { ...specs.at(-1), completes: name });
   });
 }
 
-/** Returns whether a membership change may be in force during the move. */
-export function hasChangedMembers(move: Move | undefined): boolean {
-  return move?.completes !== undefined && move.completes in MEMBER_SEQUENCES;
+/** Returns whether a membership change may be in force during the handover. */
+export function hasChangedMembers(spec: HandoverSpec | undefined): boolean {
+  return spec?.completes !== undefined && spec.completes in MEMBER_SEQUENCES;
 }
 
-function getMoves(name: string): readonly Move[] {
-  return (SEQUENCES[name] ?? MEMBER_SEQUENCES[name]) as readonly Move[];
+function getScript(name: string): readonly HandoverSpec[] {
+  return (SEQUENCES[name] ?? MEMBER_SEQUENCES[name]) as readonly HandoverSpec[];
 }
 
-function listPossible(sequences: readonly MoveSequence[], among: object): string[] {
+function listPossible(sequences: readonly HandoverScript[], among: object): string[] {
   return sequences.flatMap(({ name, obstacle }) => (name in among && !obstacle ? name : []));
 }
 
 /** Returns complete handovers, of which every third waits for several updates. */
-export function listPlainMoves(length: number): Move[] {
-  return Array.from({ length }, (_, i): Move => (i % 3 === 2 ? { updates: 'many' } : {}));
+export function listPlainHandovers(length: number): HandoverSpec[] {
+  return Array.from({ length }, (_, i): HandoverSpec => (i % 3 === 2 ? { updates: 'many' } : {}));
 }
 
-/** Unless a move swings back, consecutive moves cut off consecutive minorities of the ring. */
-export function listSides(ring: readonly NodeName[], moves: readonly Move[]): Sides[] {
+/** Unless a handover swings back, consecutive handovers cut off consecutive minorities of the ring. */
+export function listSides(ring: readonly NodeName[], specs: readonly HandoverSpec[]): Sides[] {
   const size = minority(ring.length);
   let order = ring;
-  return moves.map((_, i) => {
+  return specs.map((_, i) => {
     const cutOff = order.slice(0, size);
     const [shared, ...others] = order.slice(size) as [NodeName, ...NodeName[]];
-    const connected = moves[i + 1]?.swingsBack ? [...others, shared] : [shared, ...others];
+    const connected = specs[i + 1]?.swingsBack ? [...others, shared] : [shared, ...others];
     order = [...connected, ...cutOff];
     return { cutOff, shared, nextShared: order[size] as NodeName };
   });

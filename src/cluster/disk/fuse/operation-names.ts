@@ -1,4 +1,4 @@
-/** Names the requests that change a file system, so that the same step of a program has the same name in every run. */
+/** Names the requests that change a file system, so that the same operation of a program has the same name in every run. */
 import type { FileSystem } from '../fs/file-system.ts';
 import { type Inode, walk } from '../fs/inode.ts';
 import { FUSE_WRITE_CACHE, type FuseRequest, OPCODE, SET } from './protocol.ts';
@@ -28,7 +28,7 @@ const HEXADECIMAL_EXTENSION = /(?<=\.)(?!db$)[a-f]+$/;
 
 type Changes = WeakMap<Inode, string | undefined>;
 
-export class StepNames {
+export class OperationNames {
   readonly #fs: FileSystem;
   /** The names under which the node has written and synced files since it started. A recycled log segment gets a new one. */
   #written: Changes;
@@ -43,13 +43,13 @@ export class StepNames {
     this.#synced = new WeakMap(files);
   }
 
-  /** Starts a new incarnation of the node, whose first write and sync of each file are steps of their own. */
+  /** Starts a new incarnation of the node, whose first write and sync of each file are operations of their own. */
   restart(): void {
     this.#written = new WeakMap();
     this.#synced = new WeakMap();
   }
 
-  /** Returns undefined for a request that is not a step. */
+  /** Returns undefined for a request that is not an operation. */
   name(request: FuseRequest): string | undefined {
     const { opcode, inodeId } = request;
     const inode = this.#fs.findInode(inodeId);

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { random } from '../base/random.ts';
 import {
-  addStepCoverage,
-  addSteps,
-  aimTrap,
-  NO_STEPS,
-  type StepCoverage,
-} from './step-coverage.ts';
+  addDiskCoverage,
+  addDiskOperations,
+  aimBreakpoint,
+  NO_DISK_COVERAGE,
+  type DiskCoverage,
+} from './disk-coverage.ts';
 
 const STEPS = {
   'write to log': { seen: 900, crashed: 0 },
@@ -14,10 +14,10 @@ const STEPS = {
   'first sync of snapshot': { seen: 2, crashed: 1 },
   'rename of snapshot': { seen: 2, crashed: 0 },
 };
-const COVERAGE: StepCoverage = { running: STEPS, recovery: STEPS };
+const COVERAGE: DiskCoverage = { running: STEPS, recovery: STEPS };
 
 function listInOrder(step?: string): string[] {
-  const { delaysMs = {} } = aimTrap(
+  const { delaysMs = {} } = aimBreakpoint(
     step === undefined ? {} : { step },
     COVERAGE,
     'running',
@@ -28,7 +28,7 @@ function listInOrder(step?: string): string[] {
     .map(([name]) => name);
 }
 
-test('a running node is crashed at a rare step first, and at one that was already tried last', () => {
+test('a running node is crashed at a rare operation first, and at one that was already tried last', () => {
   expect(listInOrder()).toEqual([
     'rename of snapshot',
     'sync of log',
@@ -39,35 +39,36 @@ test('a running node is crashed at a rare step first, and at one that was alread
 });
 
 test.each(['running', 'recovery'] as const)(
-  'a named step is never delayed in the phase %s',
+  'a named operation is never delayed in the phase %s',
   (phase) => {
     const step = 'first sync of snapshot';
-    expect(aimTrap({ step }, COVERAGE, phase, random(1)).delaysMs).toEqual({ [step]: 0 });
+    expect(aimBreakpoint({ step }, COVERAGE, phase, random(1)).delaysMs).toEqual({ [step]: 0 });
   },
 );
 
-test('successive recoveries reach every step, even if the one that was tried least never recurs', () => {
+test('successive recoveries reach every operation, even if the one that was tried least never recurs', () => {
   const order = Array.from({ length: 20 }, (_, i) => `step ${i}`);
   const seen = Object.fromEntries([...order, 'obsolete step'].map((step) => [step, { seen: 1 }]));
-  let coverage = addSteps(NO_STEPS, 'recovery', seen);
+  let coverage = addDiskOperations(NO_DISK_COVERAGE, 'recovery', seen);
   const source = random(1);
   for (let crash = 0; crash < 200; crash++) {
-    const { delaysMs } = aimTrap({}, coverage, 'recovery', source);
+    const { delaysMs } = aimBreakpoint({}, coverage, 'recovery', source);
     const step = order.find((each) => delaysMs?.[each] === 0);
-    if (step !== undefined) coverage = addSteps(coverage, 'recovery', { [step]: { crashed: 1 } });
+    if (step !== undefined)
+      coverage = addDiskOperations(coverage, 'recovery', { [step]: { crashed: 1 } });
   }
   expect(order.filter((step) => coverage.recovery[step]?.crashed === 0)).toEqual([]);
 });
 
-test('the early syncs of a recovery do not keep a trap from the frequent one behind them', () => {
+test('the early syncs of a recovery do not keep a breakpoint from the frequent one behind them', () => {
   const order = ['first sync of epoch', 'first sync of log', 'sync of log'];
   const seen = Object.fromEntries(order.map((step, i) => [step, { seen: i < 2 ? 50 : 1000 }]));
-  let coverage = addSteps(NO_STEPS, 'recovery', seen);
+  let coverage = addDiskOperations(NO_DISK_COVERAGE, 'recovery', seen);
   const source = random(1);
   for (let crash = 0; crash < 60; crash++) {
-    const { delaysMs } = aimTrap({ step: 'sync' }, coverage, 'recovery', source);
+    const { delaysMs } = aimBreakpoint({ step: 'sync' }, coverage, 'recovery', source);
     const step = order.find((each) => delaysMs?.[each] === 0) as string;
-    coverage = addSteps(coverage, 'recovery', { [step]: { crashed: 1 } });
+    coverage = addDiskOperations(coverage, 'recovery', { [step]: { crashed: 1 } });
   }
   const crashes = order.map((step) => coverage.recovery[step]?.crashed ?? 0);
   expect(crashes[2]).toBeGreaterThan(30);
@@ -75,8 +76,10 @@ test('the early syncs of a recovery do not keep a trap from the frequent one beh
 });
 
 test('the coverage of two runs adds up', () => {
-  const other = addSteps(NO_STEPS, 'running', { 'sync of log': { seen: 1, crashed: 1 } });
-  expect(addStepCoverage(COVERAGE, other)).toEqual({
+  const other = addDiskOperations(NO_DISK_COVERAGE, 'running', {
+    'sync of log': { seen: 1, crashed: 1 },
+  });
+  expect(addDiskCoverage(COVERAGE, other)).toEqual({
     running: { ...STEPS, 'sync of log': { seen: 801, crashed: 1 } },
     recovery: STEPS,
   });

@@ -1,4 +1,4 @@
-/** Draws the load of a heavy round, whose large values fill the batches, blocks and log segments that integers never do. */
+/** Draws the load of a large-value round, whose large values fill the batches, blocks and log segments that integers never do. */
 import type { Random } from '../../base/random.ts';
 import { MIXED_MEAN_BYTES } from '../../runner/payloads/payload-codec.ts';
 import { OPS_PER_LIST } from '../../runner/plan/plan-payloads.ts';
@@ -11,24 +11,24 @@ const MAX_BYTES_PER_SECOND = 10e6;
 const MAX_OPS_PER_SECOND = 400;
 const ROUND_S = 30;
 /** Values below a page are small enough for ordinary rounds. */
-const MIN_HEAVY_BYTES = 4096;
+const MIN_LARGE_VALUE_BYTES = 4096;
 const TXN_LENGTH = 2;
 
-export const HEAVY_SIZES = [100_000, 25_000, 'mixed', 'mixed'] as const;
+export const LARGE_VALUE_SIZES = [100_000, 25_000, 'mixed', 'mixed'] as const;
 
-export function isHeavy({ valueBytes = 0 }: PlanRequest): boolean {
-  return valueBytes === 'mixed' || valueBytes >= MIN_HEAVY_BYTES;
+export function hasLargeValues({ valueBytes = 0 }: PlanRequest): boolean {
+  return valueBytes === 'mixed' || valueBytes >= MIN_LARGE_VALUE_BYTES;
 }
 
 /** Returns the flags that keep a run within the limits, given those that are `fixed`. */
-export function drawHeavyLoad(
+export function drawLargeValueLoad(
   source: Random,
   { mix, transactional }: WorkloadChoice,
   fixed: PlanRequest,
 ): PlanRequest {
   const isList = 'append' in mix;
   const {
-    valueBytes = source.pick(HEAVY_SIZES),
+    valueBytes = source.pick(LARGE_VALUE_SIZES),
     timeLimitS = ROUND_S,
     maxTxnLength = transactional ? TXN_LENGTH : undefined,
     opsPerKey = isList ? OPS_PER_LIST : source.pick([50, 200]),

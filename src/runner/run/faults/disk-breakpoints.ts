@@ -1,70 +1,70 @@
-/** Waits for the disk steps that trigger faults, and counts all steps by the phase of their node. */
+/** Waits for the disk operations that trigger faults, and counts all operations by the phase of their node. */
 import type { NodeName } from '../../../base/operation.ts';
 import { type Random, random } from '../../../base/random.ts';
 import { sleep, waitUntil } from '../../../base/timers.ts';
 import type { SystemDisks } from '../../../cluster/system.ts';
 import type { DiskRequest, DiskResult } from '../../../nemesis/disk-requests.ts';
-import type { StepTrigger } from '../../../nemesis/disk-steps.ts';
+import type { DiskTrigger } from '../../../nemesis/disk-operations.ts';
 import {
-  addStepCoverage,
-  addSteps,
-  aimTrap,
-  MAX_STEP_DELAY_MS,
-  NO_STEPS,
-  type StepCoverage,
-  type StepPhase,
-} from '../../../nemesis/step-coverage.ts';
+  addDiskCoverage,
+  addDiskOperations,
+  aimBreakpoint,
+  MAX_BREAKPOINT_DELAY_MS,
+  NO_DISK_COVERAGE,
+  type DiskCoverage,
+  type DiskPhase,
+} from '../../../nemesis/disk-coverage.ts';
 
-/** How long a fault waits for a step of a running node. */
-const STEP_TIMEOUT_MS = MAX_STEP_DELAY_MS + 1000;
+/** How long a fault waits for an operation of a running node. */
+const STEP_TIMEOUT_MS = MAX_BREAKPOINT_DELAY_MS + 1000;
 const RECOVERY_TIMEOUT_MS = 30_000;
 /** A node serves before it has caught up and its clients have ended their backoff, so its recovery lasts this much longer. */
 const CATCH_UP_MS = 800;
 const POLL_INTERVAL_MS = 100;
 
-/** A period in which a node's steps belong to one phase. */
+/** A period in which a node's operations belong to one phase. */
 interface Period {
-  readonly phase: StepPhase;
+  readonly phase: DiskPhase;
   /** Resolves when a recovery has ended. */
   ended?: Promise<void>;
   steps?: readonly string[];
 }
 
-export class StepTriggers {
-  /** The steps of this run. */
-  coverage = NO_STEPS;
+export class DiskBreakpoints {
+  /** The operations of this run. */
+  coverage = NO_DISK_COVERAGE;
   readonly #disks: SystemDisks;
-  readonly #earlier: StepCoverage | undefined;
+  readonly #earlier: DiskCoverage | undefined;
   readonly #random: Random;
   readonly #periods = new Map<NodeName, Period>();
-  /** The steps that every complete recovery has had. Those of a state transfer are not among them. */
+  /** The operations that every complete recovery has had. Those of a state transfer are not among them. */
   #usual: readonly string[] | undefined;
 
-  /** `earlier` has the steps of other runs of the same system, so that this one can try others first. */
-  constructor(disks: SystemDisks, seed: string, earlier: StepCoverage | undefined) {
+  /** `earlier` has the operations of other runs of the same system, so that this one can try others first. */
+  constructor(disks: SystemDisks, seed: string, earlier: DiskCoverage | undefined) {
     this.#disks = disks;
     this.#random = random(seed);
     this.#earlier = earlier;
   }
 
-  /** Starts counting the steps of these nodes. */
+  /** Starts counting the operations of these nodes. */
   start(nodes: readonly NodeName[]): void {
     for (const node of new Set(nodes)) {
       this.#periods.set(node, { phase: 'running' });
-      void this.#request(node, { op: 'trap' });
+      void this.#request(node, { op: 'breakpoint' });
     }
   }
 
-  /** Sets a trap. For a step of a recovery, this must precede the restart. */
-  async arm(node: NodeName, trigger: StepTrigger): Promise<void> {
+  /** Sets a breakpoint. For an operation of a recovery, this must precede the restart. */
+  async arm(node: NodeName, trigger: DiskTrigger): Promise<void> {
     const period = this.#periods.get(node);
     if (period === undefined) return;
-    const known = addStepCoverage(this.#earlier, this.coverage);
-    const trap =
+    const known = addDiskCoverage(this.#earlier, this.coverage);
+    const breakpoint =
       trigger.skips === undefined
-        ? aimTrap(trigger, known, period.phase, this.#random)
+        ? aimBreakpoint(trigger, known, period.phase, this.#random)
         : { ...trigger, usual: this.#usual ?? [] };
-    await this.#collect(node, { op: 'trap', trap });
+    await this.#collect(node, { op: 'breakpoint', breakpoint });
   }
 
   /** Resolves when no node is recovering, so that the next crash leaves a quorum. */
@@ -72,30 +72,32 @@ export class StepTriggers {
     for (const { ended } of this.#periods.values()) await ended;
   }
 
-  /** Resolves with the step before which the node has stopped, or with undefined if it took no such step in this phase. */
+  /** Resolves with the operation before which the node has stopped, or with undefined if it took no such operation in this phase. */
   async awaitStep(node: NodeName, waitNs = 0): Promise<string | undefined> {
     const period = this.#periods.get(node);
     const usualMs = period?.phase === 'recovery' ? RECOVERY_TIMEOUT_MS : STEP_TIMEOUT_MS;
     const timeoutMs = Math.max(usualMs, Math.round(waitNs / 1e6));
-    const { detail } = await this.#request(node, { op: 'await-trap', timeoutMs });
+    const { detail } = await this.#request(node, { op: 'await-breakpoint', timeoutMs });
     if (period === undefined || this.#periods.get(node) !== period) return undefined;
-    // A new period keeps the end of the recovery from removing the trap before the node is killed.
+    // A new period keeps the end of the recovery from removing the breakpoint before the node is killed.
     this.#periods.set(node, { phase: period.phase });
     return detail;
   }
 
-  /** Removes the node's trap, and counts its steps so far. */
+  /** Removes the node's breakpoint, and counts its operations so far. */
   disarm(node: NodeName): Promise<void> {
-    return this.#collect(node, { op: 'trap' });
+    return this.#collect(node, { op: 'breakpoint' });
   }
 
-  /** Records that a fault has killed the node, possibly before a step. */
-  async onCrash(node: NodeName, step: string | undefined): Promise<void> {
+  /** Records that a fault has killed the node, possibly before an operation. */
+  async onCrash(node: NodeName, operation: string | undefined): Promise<void> {
     const period = this.#periods.get(node);
     if (period === undefined) return;
-    if (step !== undefined)
-      this.coverage = addSteps(this.coverage, period.phase, { [step]: { crashed: 1 } });
-    const collecting = this.#collect(node, { op: 'trap', wasKilled: true });
+    if (operation !== undefined)
+      this.coverage = addDiskOperations(this.coverage, period.phase, {
+        [operation]: { crashed: 1 },
+      });
+    const collecting = this.#collect(node, { op: 'breakpoint', wasKilled: true });
     this.#periods.set(node, { phase: 'recovery' });
     await collecting;
   }
@@ -105,7 +107,7 @@ export class StepTriggers {
     if (period?.phase === 'recovery') period.ended ??= this.#followRecovery(node, period);
   }
 
-  /** Removes all traps, and counts the remaining steps. */
+  /** Removes all breakpoints, and counts the remaining operations. */
   stop(): void {
     for (const node of this.#periods.keys()) void this.disarm(node);
     this.#periods.clear();
@@ -123,7 +125,7 @@ export class StepTriggers {
     if (isCancelled()) return;
     void this.disarm(node).then(() => {
       const { steps = [] } = period;
-      this.#usual = this.#usual?.filter((step) => steps.includes(step)) ?? steps;
+      this.#usual = this.#usual?.filter((operation) => steps.includes(operation)) ?? steps;
     });
     this.#periods.set(node, { phase: 'running' });
   }
@@ -133,11 +135,11 @@ export class StepTriggers {
     if (period === undefined) return;
     const { counters } = await this.#request(node, request);
     period.steps = Object.keys(counters);
-    const steps = Object.entries(counters).map(([step, seen]) => [step, { seen }]);
-    this.coverage = addSteps(this.coverage, period.phase, Object.fromEntries(steps));
+    const steps = Object.entries(counters).map(([operation, seen]) => [operation, { seen }]);
+    this.coverage = addDiskOperations(this.coverage, period.phase, Object.fromEntries(steps));
   }
 
-  /** A request fails only if the disk is lost, which ends the run, or has no traps, which makes the verdict unknown. */
+  /** A request fails only if the disk is lost, which ends the run, or has no breakpoints, which makes the verdict unknown. */
   #request(node: NodeName, request: DiskRequest): Promise<DiskResult> {
     return this.#disks.request(node, request).catch(() => ({ counters: {} }));
   }

@@ -1,4 +1,4 @@
-/** Removes or weakens one ingredient of a recipe at a time: a fault, its trigger, the payloads, the uncited operations or a knob. */
+/** Removes or weakens one factor of a recipe at a time: a fault, its trigger, the payloads, the uncited operations or a server setting. */
 import { joinList } from '../../base/format.ts';
 import { hasDiskTriggers } from '../../nemesis/fault.ts';
 import {
@@ -10,7 +10,7 @@ import {
 } from '../../nemesis/timing-access.ts';
 import { aimAtOneNode } from '../../nemesis/groups.ts';
 import { withSteps } from './plan-trial.ts';
-import { removeKnobs } from '../../runner/plan/plan-server-settings.ts';
+import { removeServerSettings } from '../../runner/plan/plan-server-settings.ts';
 import { listRepeated, type Recipe, type Step } from './recipe.ts';
 import { nameWithMoment } from './recipe-text.ts';
 
@@ -25,7 +25,7 @@ export const MAX_STEPS = 3;
 /** These shapes differ from `one` only in their number of nodes. */
 const GROUP_SHAPES: ReadonlySet<string> = new Set(['minority', 'majority', 'all', 'rolling']);
 
-/** Returns the controls of a recipe. Each lacks the ingredient that it is named after, and is otherwise the same. */
+/** Returns the controls of a recipe. Each lacks the factor that it is named after, and is otherwise the same. */
 export function listControls(recipe: Recipe): Variant[] {
   const { steps, knobs } = recipe;
   const faults = steps.toReversed().map((step) => {
@@ -44,7 +44,7 @@ export function listControls(recipe: Recipe): Variant[] {
     ...faults,
     ...withoutUncited(recipe),
     ...withoutMaintenance(recipe),
-    ...knobs.map((knob) => withoutKnobs(recipe, [knob])),
+    ...knobs.map((serverSetting) => withoutServerSettings(recipe, [serverSetting])),
   ];
 }
 
@@ -75,9 +75,9 @@ export function listWeakenings(recipe: Recipe): Variant[] {
     ...fewer,
     ...withoutUncited(recipe),
     ...withoutMaintenance(recipe),
-    ...(knobs.length > 1 ? [withoutKnobs(recipe, knobs)] : []),
+    ...(knobs.length > 1 ? [withoutServerSettings(recipe, knobs)] : []),
     ...milder,
-    ...knobs.map((knob) => withoutKnobs(recipe, [knob])),
+    ...knobs.map((serverSetting) => withoutServerSettings(recipe, [serverSetting])),
   ];
 }
 
@@ -153,9 +153,9 @@ function withoutMaintenance(recipe: Recipe): Variant[] {
   return [{ name: `${joinList(maintenance)} in the background`, recipe: { ...recipe, plan } }];
 }
 
-function withoutKnobs(recipe: Recipe, removed: readonly string[]): Variant {
+function withoutServerSettings(recipe: Recipe, removed: readonly string[]): Variant {
   const { knobs: drawn, ...plan } = recipe.plan;
-  const knobs = recipe.knobs.filter((knob) => !removed.includes(knob));
+  const knobs = recipe.knobs.filter((serverSetting) => !removed.includes(serverSetting));
   return {
     name: removed.join(' '),
     recipe: {
@@ -164,7 +164,7 @@ function withoutKnobs(recipe: Recipe, removed: readonly string[]): Variant {
       plan: {
         ...plan,
         ...(drawn && knobs.length > 0 && { knobs }),
-        ...removeKnobs(plan, removed),
+        ...removeServerSettings(plan, removed),
       },
     },
   };

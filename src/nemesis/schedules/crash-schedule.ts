@@ -1,11 +1,11 @@
 /**
- * Draws the disk steps of a run: chains of up to three crashes of one node, each before one of its disk steps.
+ * Draws the disk operations of a run: sequences of up to three crashes of one node, each before one of its disk operations.
  * The first interrupts the running node, and each later one its recovery from the previous crash.
  */
 import type { NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import { REJOIN_NS } from '../constraints.ts';
-import { ANY_SYNC, type StepTrigger } from '../disk-steps.ts';
+import { ANY_SYNC, type DiskTrigger } from '../disk-operations.ts';
 import type { Fault, FaultKind } from '../fault.ts';
 import { ON_SCHEDULE } from '../timing.ts';
 import { listDataNodes } from '../groups.ts';
@@ -14,11 +14,11 @@ import { type EpisodeOptions, WAIT_FAILOVERS } from './episode-options.ts';
 
 interface Crash {
   readonly kind: FaultKind;
-  readonly at: StepTrigger;
+  readonly at: DiskTrigger;
 }
 
 const DEFAULT_CHAINS = 6;
-/** The nodes run alone for this long, which shows how frequent their steps are. */
+/** The nodes run alone for this long, which shows how frequent their operations are. */
 const OPENING_NS = 1e9;
 const GAP_NS = 200e6;
 const STALLS_MS = [0, 20, 200];
@@ -36,9 +36,9 @@ const UNSYNCED_RECOVERY: readonly Crash[] = [
 
 /**
  * Returns the faults in time order. `choices` must be kills and power losses. Without a duration, the schedule has a
- * fixed number of chains, because their waits take an unknown time.
+ * fixed number of sequences, because their waits take an unknown time.
  */
-export function buildStepSchedule(
+export function buildCrashSchedule(
   random: Random,
   choices: readonly FaultChoice[],
   durationNs: number | undefined,
@@ -49,7 +49,7 @@ export function buildStepSchedule(
   const faults: Fault[] = [];
   let atNs = Math.min(OPENING_NS, (durationNs ?? Infinity) / 4);
   for (let chain = 0; durationNs ? atNs < durationNs : chain < DEFAULT_CHAINS; chain++) {
-    for (const [i, fault] of drawStepChain(random, choices, options).entries()) {
+    for (const [i, fault] of drawCrashSequence(random, choices, options).entries()) {
       const recovery = i === 0 && { recoveryNs: WAIT_FAILOVERS * failoverNs };
       faults.push({ ...fault, atNs, due: { type: 'after', sequence: 1, ...recovery } });
       atNs += fault.forNs;
@@ -59,7 +59,7 @@ export function buildStepSchedule(
   return faults;
 }
 
-export function drawStepChain(
+export function drawCrashSequence(
   random: Random,
   choices: readonly FaultChoice[],
   options: EpisodeOptions,
@@ -83,7 +83,7 @@ function drawCrashes(random: Random, choices: readonly FaultChoice[]): Crash[] {
     : drawAny(random.between(1, 3));
 }
 
-/** The first of `nodes` takes the step. */
+/** The first of `nodes` performs the operation. */
 function drawFault(
   random: Random,
   { kind, at }: Crash,

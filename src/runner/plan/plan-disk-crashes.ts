@@ -1,4 +1,4 @@
-/** Decides whether a run crashes its nodes at their disk steps, and with which faults. */
+/** Decides whether a run crashes its nodes at their disk operations, and with which faults. */
 import type { NodeName } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
 import { KILL_THEN_POWER } from '../../nemesis/kinds.ts';
@@ -16,8 +16,8 @@ import type { PlanRequest } from './plan-request.ts';
 const KINDS = ['kill', 'power'];
 const SHAPES = ['one', 'all'];
 
-/** Returns the crashes of the disk steps among the episodes, or their obstacle. Only `power` mounts the disks that show the steps. */
-export function planSteps(
+/** Returns the crashes of the disk operations among the episodes, or their obstacle. Only `power` mounts the disks that show the operations. */
+export function planDiskCrashes(
   usable: readonly FaultChoice[],
   request: PlanRequest,
   context: PlanContext,
@@ -33,7 +33,7 @@ export function planSteps(
 }
 
 /** Returns the crashes of `--nemesis steps` that the user named, or else those that the system promises to tolerate. */
-export function selectStepFaults(
+export function selectDiskCrashes(
   named: readonly FaultChoice[],
   request: PlanRequest,
   nodes: readonly NodeName[],

@@ -1,24 +1,24 @@
-/** Describes the disk steps that a run or a hunt has covered, and the maintenance operations of a run. */
+/** Describes the disk operations that a run or a hunt has covered, and the maintenance operations of a run. */
 import { count, plural } from '../base/format.ts';
-import { STEP_PHASES, type StepCoverage } from '../nemesis/step-coverage.ts';
+import { DISK_PHASES, type DiskCoverage } from '../nemesis/disk-coverage.ts';
 import type { Results } from '../runner/run/results/results.ts';
 import { labelRows, type Line } from './text.ts';
 
 const PHASE_NAMES = { running: 'while running', recovery: 'during recovery' };
-/** The number of steps that are listed without `--verbose`. */
+/** The number of operations that are listed without `--verbose`. */
 const MAX_LISTED = 4;
 
-export function listStepLines(coverage: StepCoverage | undefined, verbose = false): Line[] {
+export function listCrashPointLines(coverage: DiskCoverage | undefined, verbose = false): Line[] {
   if (coverage === undefined) return [];
-  const [running, recovery] = STEP_PHASES.map((phase) => {
-    const steps = Object.values(coverage[phase]);
-    return `${count(steps.filter(({ crashed }) => crashed > 0).length)} of ${count(steps.length)}`;
+  const [running, recovery] = DISK_PHASES.map((phase) => {
+    const operations = Object.values(coverage[phase]);
+    return `${count(operations.filter(({ crashed }) => crashed > 0).length)} of ${count(operations.length)}`;
   });
-  const missed = STEP_PHASES.flatMap((phase) =>
+  const missed = DISK_PHASES.flatMap((phase) =>
     Object.keys(coverage[phase])
-      .filter((step) => coverage[phase][step]?.crashed === 0)
+      .filter((operation) => coverage[phase][operation]?.crashed === 0)
       .toSorted()
-      .map((step) => `at the ${step}, ${PHASE_NAMES[phase]}`),
+      .map((operation) => `at the ${operation}, ${PHASE_NAMES[phase]}`),
   );
   const rows =
     verbose || missed.length <= MAX_LISTED + 1

@@ -1,4 +1,4 @@
-/** Crashes a target, a Compose service and the built-in store at their disk steps, through the built command. */
+/** Crashes a target, a Compose service and the built-in store at their disk operations, through the built command. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
@@ -41,7 +41,7 @@ function writeSchedule(name: string, faults: readonly object[]): string {
   return file;
 }
 
-/** Writes a schedule that kills a node before a step of its compaction, and returns its flags. */
+/** Writes a schedule that kills a node before an operation of its compaction, and returns its flags. */
 function killBefore(step: string): string {
   const fault = {
     kind: 'kill',
@@ -56,7 +56,7 @@ function killBefore(step: string): string {
 }
 
 describe.runIf(mount === true)(`on FUSE${mount === true ? '' : ` (skipped: ${mount})`}`, () => {
-  test('a crash between two steps of a maintenance operation loses data, and the history names the step', async () => {
+  test('a crash between two writes of a maintenance operation loses data, and the history names the operation', async () => {
     const { valid, faults, files, left } = await fuzzAsJson(
       `${STORE} ${killBefore('rename of new-log')}`,
     );
@@ -72,7 +72,7 @@ describe.runIf(mount === true)(`on FUSE${mount === true ? '' : ` (skipped: ${mou
     );
   });
 
-  test('the built-in store survives crashes at its steps, also during recovery (nightly)', async () => {
+  test('the built-in store survives crashes at its operations, also during recovery (nightly)', async () => {
     const { valid, diskSteps, left } = await fuzzAsJson(
       '--protocol raft --nodes 3 --nemesis steps',
     );
@@ -98,7 +98,7 @@ describe.runIf(mount === true)(`on FUSE${mount === true ? '' : ` (skipped: ${mou
   );
 
   test.runIf(hasCompose)(
-    'a Compose service with two volumes is crashed exactly before its step (nightly)',
+    'a Compose service with two volumes is crashed exactly before its operation (nightly)',
     async () => {
       const image = await ensureImage(await resolveEngine(undefined), () => {});
       const entrypoint = [
@@ -125,19 +125,19 @@ describe.runIf(mount === true)(`on FUSE${mount === true ? '' : ` (skipped: ${mou
     },
   );
 
-  test('a crash one step earlier loses nothing (nightly)', async () => {
+  test('a crash one operation earlier loses nothing (nightly)', async () => {
     const { valid, faults } = await fuzzAsJson(`${STORE} ${killBefore('removal of log')}`);
     expect([valid, faults[0]?.step]).toEqual([true, 'removal of log']);
   });
 
-  test('a run in which no node takes the step is unknown (nightly)', async () => {
+  test('a run in which no node performs the operation is unknown (nightly)', async () => {
     expect(await fuzzAsJson(`${STORE} ${killBefore('removal of nothing')}`)).toMatchObject({
       valid: 'unknown',
       why: expect.stringContaining('No node was crashed before a disk operation'),
     });
   });
 
-  test('in a test file with a target instead of an application, the steps are those of the disk (nightly)', async () => {
+  test('in a test file with a target instead of an application, the operations are those of the disk (nightly)', async () => {
     const file = join(dir, 'target.hermes.js');
     writeFileSync(
       file,
@@ -164,7 +164,7 @@ describe.runIf(mount === true)(`on FUSE${mount === true ? '' : ` (skipped: ${mou
   });
 });
 
-test('the simulator has no disk steps', async () => {
+test('the simulator has no disk operations', async () => {
   const { stderr } = await fuzz('--runtime sim --protocol raft --nemesis steps');
   expect(stderr).toContain('--nemesis steps is not supported here');
 });

@@ -1,4 +1,4 @@
-/** Plain runs of real nodes, which end by coverage and crash a node after its disk writes. */
+/** Default runs of real nodes, which end by coverage and crash a node after its disk writes. */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
@@ -11,7 +11,7 @@ import { findWait } from '../src/nemesis/timing-access.ts';
 const directory = mkdtempSync('/tmp/hermes-moves-');
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-async function expectMoves(crash: string, flags: string) {
+async function expectScripts(crash: string, flags: string) {
   const args = ['fuzz', ...flags.split(' '), '--seed', '1', '--json', '--store', directory];
   const { stdout, stderr } = await start(args, { HERMES_STATE: directory }, 'bin/run.js').ended;
   const results = JSON.parse(stdout) as Results;
@@ -28,14 +28,14 @@ async function expectMoves(crash: string, flags: string) {
 test(
   'the built-in store loses the write that follows an observed one (nightly)',
   { timeout: 180_000 },
-  () => expectMoves('disk', '--protocol raft --nodes 3'),
+  () => expectScripts('disk', '--protocol raft --nodes 3'),
 );
 
-/** These settings replace the knobs, with whose frequent snapshots etcd loses writes (`etcd-truncated-entries`). */
+/** These settings replace the server settings, with whose frequent snapshots etcd loses writes (`etcd-truncated-entries`). */
 const ETCD =
   '--target etcd --arg=--election-timeout=500 --arg=--heartbeat-interval=50 --failover 1.5';
 
 test.each([
   ['kill', ETCD],
   ['power', `${ETCD} --nemesis partition,pause,power`],
-])('etcd gets a %s after a disk write (nightly)', { timeout: 300_000 }, expectMoves);
+])('etcd gets a %s after a disk write (nightly)', { timeout: 300_000 }, expectScripts);
