@@ -33,8 +33,10 @@ const VERDICT = {
   'not proved':
     'A requested consistency model that was neither violated nor proved, with the reason.',
   'not reached': 'The assertions and commands of a suite that were never executed.',
+  'not checked':
+    'The strongest consistency models that the anomalies leave open. They may be violated too, which --expect decides.',
   'not refuted':
-    'The requested consistency models, or the strongest ones, that no anomaly violates.',
+    'The requested consistency models, or the strongest ones, that were checked and that no anomaly violates.',
   property: 'The result and the metrics of a property checker, such as set or bank.',
   refuted: 'The requested consistency models that the anomalies violate.',
   resembles:

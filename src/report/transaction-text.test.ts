@@ -20,15 +20,16 @@ test('lists the refuted models, the weakest ones, those implied, and those that 
   const names = Object.fromEntries(output);
   expect(output.map(([label]) => label)).toEqual([
     'refuted',
-    'not refuted',
     'weakest',
     'also refuted',
     'not refuted',
+    'not checked',
   ]);
   expect(names['weakest']).toBe('cursor-stability, update-atomic');
   expect(names['also refuted']).toContain('snapshot-isolation');
   expect(names['also refuted']).not.toMatch(/(^|, )serializable/);
-  expect(names['not refuted']).not.toMatch(/strong-|cursor/);
+  expect(names['not refuted']).toBe('read-committed');
+  expect(names['not checked']).not.toMatch(/strong-|cursor/);
 });
 
 test('does not claim models that were not checked, and checks real time on request', () => {
@@ -36,6 +37,7 @@ test('does not claim models that were not checked, and checks real time on reque
     lines(['G-single-item-realtime'], ['strict-serializable'], ['strict-serializable']),
   );
   expect(strict['also refuted']).toBeUndefined();
-  expect(strict['not refuted']).toContain('strong-session-serializable');
+  expect(strict['not refuted']).toBe('strong-read-committed');
+  expect(strict['not checked']).toContain('strong-session-serializable');
   expect(Object.fromEntries(lines([], ['serializable'], []))).toEqual({});
 });

@@ -2,7 +2,12 @@
 import { plural } from '../base/format.ts';
 import { wrap } from '../base/wrap.ts';
 import type { RefutationCase } from '../checkers/elle/explain-refutation.ts';
-import { canonicalName, explainUnproved, strongestSatisfied } from '../checkers/elle/models.ts';
+import {
+  canonicalName,
+  explainUnproved,
+  isDecidedByAnomalies,
+  strongestSatisfied,
+} from '../checkers/elle/models.ts';
 import type { ShownTxn } from '../checkers/elle/txn-text.ts';
 import type { Anomaly, Consistency } from '../checkers/verdict.ts';
 import { cycleText } from './cycle-text.ts';
@@ -49,12 +54,9 @@ export function describeValidTransactions(
 /** Lists which consistency models are refuted and which are not. */
 export function modelLines(consistency: Consistency | undefined): Line[] {
   if (consistency === undefined) return [];
-  const { asked: requestedModels, refuted, not, alsoNot, incomplete } = consistency;
+  const { refuted, not, alsoNot, incomplete } = consistency;
   const lines: Line[] = [];
-  const unrefutedModels = requestedModels.filter((name) => !refuted.includes(name));
   if (refuted.length > 0) lines.push(['refuted', refuted.join(', ')]);
-  if (unrefutedModels.length > 0 && refuted.length > 0)
-    lines.push(['not refuted', unrefutedModels.join(', ')]);
   if (not.length > 0) {
     const alreadyListed = new Set(refuted.map(canonicalName));
     const withoutListed = (names: readonly string[]): string[] =>
@@ -63,15 +65,32 @@ export function modelLines(consistency: Consistency | undefined): Line[] {
     const otherRefuted = withoutListed(alsoNot);
     if (weakest.length > 0) lines.push(['weakest', weakest.join(', ')]);
     if (otherRefuted.length > 0) lines.push(['also refuted', otherRefuted.join(', ')]);
-    const strongestUnrefuted = strongestSatisfied(new Set([...not, ...alsoNot]), requestedModels);
-    if (strongestUnrefuted.length > 0) lines.push(['not refuted', strongestUnrefuted.join(', ')]);
   }
+  if (not.length > 0) lines.push(...remainingLines(consistency));
   for (const name of incomplete)
     if (!refuted.includes(name))
       lines.push([
         'not proved',
         `${name}: ${consistency.missingOrders?.[name] ?? explainUnproved(name)}`,
       ]);
+  return lines;
+}
+
+/**
+ * Lists the requested and the strongest models that no anomaly violates. Once one model is refuted, no order of the
+ * transactions is sought, so only the models that the anomalies alone decide have been checked.
+ */
+function remainingLines({ asked, refuted, not, alsoNot }: Consistency): Line[] {
+  const requested = refuted.length > 0 ? asked.filter((name) => !refuted.includes(name)) : [];
+  const strongest = strongestSatisfied(new Set([...not, ...alsoNot]), asked).filter(
+    (name) => !asked.some((each) => canonicalName(each) === name),
+  );
+  const names = [...requested, ...strongest];
+  const checked = names.filter(isDecidedByAnomalies);
+  const others = names.filter((name) => !checked.includes(name));
+  const lines: Line[] = [];
+  if (checked.length > 0) lines.push(['not refuted', checked.join(', ')]);
+  if (others.length > 0) lines.push(['not checked', `${others.join(', ')} (use --expect)`]);
   return lines;
 }
 

@@ -86,9 +86,11 @@ export function anomaliesAgainst(
 ): readonly Anomaly[] {
   const forbidden = forbiddenBy(models);
   const { session, realtime } = requiredExtensions(models);
-  // If only a real-time model was requested, report a process cycle as a real-time cycle.
+  // If only a real-time model was requested, report a process cycle as a real-time cycle, provided that there are times.
   const nameOf = (type: string): string =>
-    realtime && !session ? type.replace(/-process$/, '-realtime') : type;
+    realtime && !session && inference.txns.untimed !== true
+      ? type.replace(/-process$/, '-realtime')
+      : type;
   return sortBySeverity([
     ...inference.findings.kept
       .filter(({ type }) => refutes(type, forbidden))

@@ -44,9 +44,10 @@ export function refutationAnomaly(recorded: Txns, counterexample: Counterexample
     .flatMap(({ cycle }) => cycle)
     .filter((edge) => edge.earlierWriter === undefined);
   const subject = plural(txnIndices.length, 'transaction');
+  const order = recorded.untimed === true ? 'the order of each client' : 'real-time order';
   const claim =
     level === STRICT
-      ? `No serial order of these ${subject} explains their reads while respecting real-time order.`
+      ? `No serial order of these ${subject} explains their reads while respecting ${order}.`
       : `No commit order of ${txnIndices.length === 1 ? 'this transaction' : `these ${subject}`} satisfies ${level.model}.`;
   const introduction =
     cases.length === 1
