@@ -82,7 +82,7 @@ export default class CheckCommand extends HermesCommand {
     'linearizable-keys': Flags.boolean({
       description: 'transactions: assume that each key is linearizable',
     }),
-    'total-amount': Flags.integer({
+    'total-amount': Flags.string({
       description: 'bank: the sum of all balances (default: the total of the first read)',
     }),
     'allow-negative-balances': Flags.boolean({

@@ -83,8 +83,8 @@ catch-up, scripted episode, scripted episodes, large values
 A scripted episode in which a follower is stopped or cut off while the other nodes write megabytes of large values, and gets a second fault when it returns. Other scripts crash the leader under large values, or fail a disk during a maintenance operation.
 hermes fuzz --target etcd --print-plan
 
-chain, append-list, matching, inclusion, parts, backtracking
-A fast linearizability algorithm for counters and lists. The results reveal the order of the updates, so the checker only has to compare that order with real time. The algorithms append-list, matching, inclusion and queue do the same for other objects, backtracking searches the orders of a set's updates, and parts splits an object into independent pieces. With --verbose, the summary shows how many keys each algorithm checked.
+chain, append-list, matching, inclusion, parts, backtracking, client-order
+A fast linearizability algorithm for counters and lists. The results reveal the order of the updates, so the checker only has to compare that order with real time. The algorithms append-list, matching, inclusion and queue do the same for other objects, backtracking searches the orders of a set's updates, client-order those of operations with equal times, and parts splits an object into independent pieces. With --verbose, the summary shows how many keys each algorithm checked.
 checker      30 ms, zones 8 keys; chain 2 keys
 
 checker, checkers, checks

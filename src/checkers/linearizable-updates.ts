@@ -91,7 +91,14 @@ function allowStaleReads(calls: readonly Call[]): Call[] {
       call: shift(call.call),
       ret: shift(call.ret),
     }));
-  return [...[...moved].map((call, i) => ({ ...call, call: i, ret: shift(call.ret) })), ...others];
+  // A stale read need not follow the earlier operations of its client either.
+  const reads = [...moved].map(({ invoke: { tiedClient: _, ...invoke }, end, ret }, i) => ({
+    invoke,
+    end,
+    call: i,
+    ret: shift(ret),
+  }));
+  return [...reads, ...others];
 }
 
 /** Returns the completion as a failure that observed nothing, which every checker ignores. */

@@ -18,6 +18,7 @@ import {
   type KeyTask,
   checkKey,
 } from './linearizability/check-key.ts';
+import { checkTiedKey } from './linearizability/ties/check-tied-key.ts';
 import { bruteForce } from './linearizability/brute-force.ts';
 import { type DiscardedKey, runSelfCheck } from './linearizability/self-check.ts';
 import { type Undecided, limitReached, keyName } from './undecided.ts';
@@ -34,7 +35,7 @@ import {
   kindOfModel,
   hasObservations,
 } from './models/models.ts';
-import { registerModel } from './models/register.ts';
+import { modelOfRegister } from './models/register.ts';
 import { containsAdd } from './columns.ts';
 import { guardModel } from './custom-code.ts';
 import { type KeySummary, countKey, emptySummary, buildVerdict } from './key-summary.ts';
@@ -59,6 +60,8 @@ export interface LinearizableRequest extends Interpretation {
   readonly verify?: boolean | undefined;
   /** Whether to skip linearizations, the self-check and the shrinking of invalid histories. */
   readonly verdictOnly?: boolean | undefined;
+  /** Whether to ignore `tiedClient`, after which only an invalid verdict holds. It needs `verdictOnly`. */
+  readonly ignoresTies?: boolean;
   /** Called after each key, and periodically during a search. */
   readonly onProgress?: ((progress: CheckProgress) => void) | undefined;
   /** Returns the search for the keys of a custom model, which may use other threads. */
@@ -81,6 +84,9 @@ const RECOMPUTE_MAX = 1000;
 
 /** A key is prefetched as a whole if its operations span at most this many events. More would not stay in the cache. */
 const PREFETCHED_EVENTS_MAX = 16_000;
+
+const COARSE_CLOCK =
+  'The clock is too coarse: too many operations have equal times. Record the times with a finer resolution.';
 
 /** The progress of a check. */
 export interface CheckProgress {
@@ -151,7 +157,8 @@ class LinearizabilityCheck {
     this.#countsReads = request.nilRead === 'any' && this.#parts.some((part) => part.hasNilRead);
     this.#sum = emptySummary(0, this.#parts.length);
     const callsOf = (index: number): readonly Call[] => this.#recordedCalls(index);
-    const shareKeys = typeof model === 'object' ? request.shareKeys : undefined;
+    const mayShare = typeof model === 'object' && !this.#parts.some(({ hasTies }) => hasTies);
+    const shareKeys = mayShare ? request.shareKeys : undefined;
     this.#search =
       shareKeys?.({ count: this.#parts.length, callsOf }) ?? ((_, task) => checkKey(task));
   }
@@ -233,7 +240,7 @@ class LinearizabilityCheck {
 
   /** `source` yields the recorded calls again, without keeping them in memory if possible. */
   #checkKey(
-    { key, names, hasNilRead }: KeyCalls,
+    { key, names, hasNilRead, hasTies }: KeyCalls,
     recorded: readonly Call[],
     source: CallSource,
     done: number,
@@ -256,7 +263,8 @@ class LinearizabilityCheck {
     if (names.has('cas'))
       this.#sum.beganEmpty ||= calls.some((call) => replacesNil(call.invoke) && isOk(call));
     this.#observed ||= hasObservations(calls, this.#request.nilRead);
-    const keyResult = this.#search(done, task);
+    const usesTies = hasTies && this.#request.ignoresTies !== true;
+    const keyResult = usesTies ? checkTiedKey(task) : this.#search(done, task);
     countKey(this.#sum, keyResult);
     const { result } = keyResult;
     if (result.type !== 'valid' && typeof this.#model === 'object')
@@ -273,9 +281,12 @@ class LinearizabilityCheck {
         this.#unknown(key, 'not-applicable', why);
         return;
       }
-      case 'undecided':
-        this.#sum.undecided.push(limitReached(key, (task.calls[result.at] as Call).invoke, result));
+      case 'undecided': {
+        const undecided = limitReached(key, (task.calls[result.at] as Call).invoke, result);
+        const why = hasTies ? `${undecided.why} ${COARSE_CLOCK}` : undecided.why;
+        this.#sum.undecided.push({ ...undecided, why });
         return;
+      }
       case 'valid':
         this.#accept(key, task, keyResult, result.order, calls === recorded ? source : { calls });
     }
@@ -371,7 +382,7 @@ class LinearizabilityCheck {
     const { kind } = found;
     const model =
       kind === 'register'
-        ? (registerModel({ initial, nullIsZero: hasAdd }) as Model)
+        ? (modelOfRegister(initial, calls, hasAdd) as Model)
         : builtInModel(kind, calls, initial);
     return { calls, initial, algorithm, limits, onReached, verdictOnly, kind, model, hasAdd };
   }

@@ -30,6 +30,8 @@ export interface KeyCalls {
   readonly names: ReadonlySet<string>;
   /** Whether a successful read of this key returned nil. */
   readonly hasNilRead: boolean;
+  /** Whether an operation on this key has a `tiedClient`. */
+  readonly hasTies: boolean;
 }
 
 /** Pairs invocations with completions and groups them by key. Throws `MalformedHistory` if they do not match. */
@@ -157,6 +159,7 @@ class Pairing {
     rows[row + RET] = NEVER;
     rows[row + KEY] = key.number;
     key.size++;
+    key.hasTies ||= event.tiedClient !== undefined;
     if (client === undefined) this.#clients.set(event.process, { key, row });
     else {
       client.key = key;
@@ -195,6 +198,7 @@ class Pairing {
 class PairedKey implements KeyCalls {
   readonly key: KeyName;
   hasNilRead = false;
+  hasTies = false;
   readonly number: number;
   /** The numbers of operations and of ranked events, and the position of its rows among the grouped ones. */
   size = 0;
@@ -217,7 +221,7 @@ class PairedKey implements KeyCalls {
   }
 
   get searchCalls(): readonly Call[] {
-    return this.#createCalls(this.#pairing.copies);
+    return this.#createCalls(this.hasTies ? undefined : this.#pairing.copies);
   }
 
   #createCalls(copies: CallCopies | undefined): readonly Call[] {

@@ -8,13 +8,12 @@ import type { Value } from '../base/operation.ts';
 import { type Call, isIndeterminate, toOp } from './calls.ts';
 import { isCustomName } from './check-names.ts';
 import type { Model } from './checker.ts';
-import { containsAdd } from './columns.ts';
 import { findUnsoundReduction } from './linearizability/confirm.ts';
 import { makeBlind, makeOptional, replacedValues } from './linearizability/weaken.ts';
 import { type ObjectKind, builtInModel, isModelName, objectKind } from './models/models.ts';
 import { type Stack, elementsOfStack } from './models/stack.ts';
 import type { VersionedState } from './models/versioned-register.ts';
-import { registerModel } from './models/register.ts';
+import { modelOfRegister } from './models/register.ts';
 import { type Interpretation, interpretCalls } from './interpretation.ts';
 import type { Anomaly } from './verdict.ts';
 import { type Walk, walk } from './walk.ts';
@@ -109,7 +108,7 @@ function walkEvidence(
   const events = new Set(anomaly.operations);
   const first = calls.find(({ invoke }) => events.has(invoke.index))?.call;
   if (first === undefined) return undefined;
-  const model = registerModel({ initial, nullIsZero: containsAdd(calls) }) as Model<unknown>;
+  const model = modelOfRegister(initial, calls) as Model<unknown>;
   const recentCalls = calls.filter(({ ret }) => ret > first);
   for (const weaken of [makeBlind, makeOptional]) {
     const evidence = evidenceCalls(anomaly, calls, weaken);

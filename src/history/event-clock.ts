@@ -6,6 +6,8 @@ import type { Json } from './formats/record-sink.ts';
 export class EventClock {
   /** The number of times that decreased and were raised to the previous time. */
   clampedTimes = 0;
+  /** Whether an event after the first had an index that exceeds the previous one. */
+  hasIndices = false;
   /** The first 64-bit time, to which the others are relative. */
   origin: bigint | undefined;
   readonly #external: boolean;
@@ -27,6 +29,7 @@ export class EventClock {
     };
     if (!Number.isSafeInteger(index) || index <= this.#index) return false;
     if (!Number.isFinite(time) || time < this.#time) return false;
+    this.hasIndices ||= json['index'] !== undefined && this.#index >= 0;
     json['index'] = this.#index = index;
     json['time'] = this.#time = time;
     return true;
@@ -55,6 +58,7 @@ export class EventClock {
       return this.#reject(
         `the time decreases from ${this.#time} to ${time}; lines must be in event order.`,
       );
+    this.hasIndices ||= json['index'] !== undefined && this.#index >= 0;
     this.#index = index;
     this.#time = time;
     json['index'] = index;

@@ -46,12 +46,22 @@ export interface HistoryEvent<V = Value> {
    */
   readonly untimedClient?: number | string;
   /**
+   * The client that ran the operation, if several clients invoked an operation in the clock tick in which their
+   * previous one completed. Such operations overlap, but those of one client ran sequentially, in the order of their invocations.
+   */
+  readonly tiedClient?: number | string;
+  /**
    * Marks an invocation whose client was not recorded, or whose position among that client's operations is unknown. Its
    * `process` and `untimedClient` are then placeholders that imply no order.
    */
   readonly unknownClient?: true;
   /** The time of the event in nanoseconds since the start of the run, on the recorder's monotonic clock. */
   readonly time: number;
+}
+
+/** Returns the client of an event, which may differ from its process if the history does not order all its events. */
+export function clientOf({ untimedClient, tiedClient, process }: HistoryEvent): number | string {
+  return untimedClient ?? tiedClient ?? process;
 }
 
 /** An event that records the start or end of a fault. */

@@ -22,6 +22,7 @@ import { EventClock, clampedTimesNote } from './event-clock.ts';
 import { EventPairer, noOpenOperationMessage } from './event-pairer.ts';
 import { JSON_TYPES, VALUE_TYPES, describeValue, isJson, isValue } from './event-values.ts';
 import { isSample, nemesisEvent, observerEvent } from './nemesis-records.ts';
+import { type ExportedHeader, readHeaderEvent } from './formats/exported-header.ts';
 import { parseRecord } from './formats/json-record.ts';
 import type { ChooseTies, FileClock, Json, RecordSink } from './formats/record-sink.ts';
 import type { OuterField } from './conventions/outer-fields.ts';
@@ -48,6 +49,8 @@ export interface ReadHistory {
   readonly annotations?: ReadonlySet<string> | undefined;
   readonly outerFields?: readonly OuterField[];
   readonly clock?: FileClock;
+  /** Whether the order of the lines does not come from their times, because they have indices or their times decrease. */
+  readonly isOrderStated?: boolean;
   /** The reader's notes, for example about a truncated line or a missing header. */
   readonly notes: readonly string[];
 }
@@ -84,6 +87,7 @@ export class HistoryParser implements RecordSink {
   /** For each name, the first `info` event that belongs to no operation and may therefore be only a log message. */
   readonly #logMessages = new Map<string, LocatedRecord>();
   #header: HistoryHeader | undefined;
+  #exported: ExportedHeader | undefined;
   #fileClock: FileClock | undefined;
   /** The text and number of the line being parsed, for error messages. */
   #text = '';
@@ -124,7 +128,7 @@ export class HistoryParser implements RecordSink {
     const { f, key, value } = event;
     if (key !== undefined && typeof key !== 'string' && !Number.isSafeInteger(key)) return false;
     const isNormal = this.#importer?.isNormal(record) ?? (typeof f === 'string' && f !== '');
-    if (value === undefined || !isNormal) return false;
+    if (value === undefined || !isNormal || this.#exported !== undefined) return false;
     if (!this.#pairer.isRegular(event) || !this.#clock.assignIfRegular(record)) return false;
     this.#pairer.acceptRegular(event, line);
     this.#lineNumber = line;
@@ -205,13 +209,25 @@ export class HistoryParser implements RecordSink {
       ...(this.#observer.length > 0 && { observer: this.#observer }),
       ...(this.#final.length > 0 && { final: this.#final }),
     };
-    const nilRead = headerNilRead(history.header) ?? (this.#readsHaveResults ? 'unset' : 'any');
-    const external = this.#external;
+    const nilRead =
+      headerNilRead(history.header) ?? (this.#readsHaveResults || hasHeader ? 'unset' : 'any');
+    const external = this.#external && !hasHeader;
     const annotations = this.#importer?.annotations;
     const clock = this.#fileClock ?? { originNs: this.#clock.origin ?? 0n, inferredUnitNs: 1 };
     const outerFields = [...this.#outerFields.values()];
     const notes = this.#notes;
-    return { history, external, nilRead, hasHeader, annotations, outerFields, clock, notes };
+    const isOrderStated = this.#clock.hasIndices || clampedTimes > 0;
+    return {
+      isOrderStated,
+      history,
+      external,
+      nilRead,
+      hasHeader,
+      annotations,
+      outerFields,
+      clock,
+      notes,
+    };
   }
 
   #setLocation(text: string, line: number): void {
@@ -229,7 +245,11 @@ export class HistoryParser implements RecordSink {
 
   #object(json: Json): void {
     this.count++;
-    if ('hermes' in json && !('type' in json)) this.#takeHeader(json);
+    const exported = this.count === 1 ? readHeaderEvent(json) : undefined;
+    this.#exported?.restore(json);
+    this.#exported ??= exported;
+    if (exported !== undefined) this.#takeHeader(exported.header);
+    else if ('hermes' in json && !('type' in json)) this.#takeHeader(json);
     else if (this.#importer?.accept(json, this.#text, this.#lineNumber, this.#clock) !== false)
       this.#event(json);
   }

@@ -18,6 +18,7 @@ import type { FormatReader } from './formats/format-reader.ts';
 import { createJsonLinesReader } from './formats/json-lines.ts';
 import { HistoryParser, type ReadHistory } from './history-parser.ts';
 import {
+  chooseLineOrder,
   createImportReader,
   importEtcdReport,
   type ImportOptions,
@@ -61,7 +62,7 @@ async function readEventFile(
   };
   try {
     await eachText(path, take, onProgress);
-    return found();
+    return options.isPart === true ? found() : chooseLineOrder(found(), options.chooseTies);
   } catch (error) {
     if (!(error instanceof OutOfOrder)) throw error;
     return readEventFile(path, options, options.chooseOrder ?? (() => 'lines'));

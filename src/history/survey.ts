@@ -31,6 +31,8 @@ export class Survey {
   mayBeAmbiguous = false;
   /** Whether some event has one of the rare fields `final`, `txn` and `untimedClient`. */
   hasRareField = false;
+  /** Whether some event has a `tiedClient`. */
+  hasTies = false;
   /** Whether some event has a `result` or further `fields`. */
   hasDetails = false;
 
@@ -52,6 +54,7 @@ export class Survey {
     else if (value !== null) this.hasOtherValue = true;
     this.mayBeAmbiguous ||= mayBeAmbiguous;
     this.hasDetails ||= isPresent(event.result) || event.fields !== undefined;
+    this.hasTies ||= event.tiedClient !== undefined;
     this.hasRareField ||=
       isPresent(event.final) || isPresent(event.txn) || event.untimedClient !== undefined;
   }

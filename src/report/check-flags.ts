@@ -32,7 +32,7 @@ export interface CheckFlags extends Partial<Readonly<Record<KeyAssumption, boole
   readonly 'consistency-models'?: readonly string[] | undefined;
   readonly 'require-proof'?: boolean | undefined;
   readonly 'log-pattern'?: readonly string[] | undefined;
-  readonly 'total-amount'?: number | undefined;
+  readonly 'total-amount'?: string | undefined;
   readonly 'allow-negative-balances'?: boolean | undefined;
   readonly 'allow-failed-enqueues'?: boolean | undefined;
   readonly 'lossy-dequeues'?: boolean | undefined;
@@ -67,7 +67,7 @@ export function toCheckJob(flags: CheckFlags): Omit<CheckJob, 'path'> {
       consistencyModels: expected.models ?? consistencyModels(flags['consistency-models']),
       keyAssumptions: keyAssumptions(flags),
       requireProof: flags['require-proof'],
-      totalAmount: flags['total-amount'],
+      totalAmount: parseAmount(flags['total-amount']),
       allowNegativeBalances: flags['allow-negative-balances'],
       allowFailedEnqueues: flags['allow-failed-enqueues'],
       lossyDequeues: flags['lossy-dequeues'],
@@ -228,4 +228,10 @@ export function keyAssumptions(
   const names = ['wfr-keys', 'sequential-keys', 'linearizable-keys'] as const;
   const assumptions = names.filter((name) => flags[name] === true);
   return assumptions.length === 0 ? undefined : assumptions;
+}
+
+function parseAmount(text: string | undefined): number | undefined {
+  if (text === undefined) return undefined;
+  if (/^-?\d+(?:\.\d+)?$/.test(text)) return Number(text);
+  throw new UserError(`Invalid --total-amount "${text}": expected a number such as 100 or 60.60.`);
 }

@@ -2,7 +2,8 @@
  * The general pipeline for checking a file. It represents events as objects and supports all checkers and models,
  * including custom ones.
  */
-import { type CheckRequest, checkHistory, joinVerdicts } from '../check.ts';
+import { type CheckRequest, joinVerdicts } from '../check.ts';
+import { checkEachClient } from '../check-each-client.ts';
 import type { CheckProgress } from '../linearizable.ts';
 import type { Verdict } from '../verdict.ts';
 import { INITIAL_PROCESS } from '../../history/initial-writes.ts';
@@ -56,11 +57,10 @@ async function checkReading(
   helpers: ModelHelpers | undefined,
 ): Promise<CheckResult> {
   const { verdictOnly } = job;
-  const { history, notes, checkSettings, initials, request, summary } = await prepareHistory(
-    job,
-    reading,
-    (read, of) => report({ done: 0, of: 0, read: read / of }),
+  const prepared = await prepareHistory(job, reading, (read, of) =>
+    report({ done: 0, of: 0, read: read / of }),
   );
+  const { notes, checkSettings, initials, request, summary } = prepared;
   // An anomaly under one of several readings must not become the verdict if the check then reaches its time limit.
   const onProgress: OnProgress = ({ found, ...progress }) =>
     report({ ...progress, ...(found && reading.choices.size === 0 && { found }) });
@@ -83,7 +83,8 @@ async function checkReading(
     customCheckers: custom.flatMap(({ customCheckers }) => customCheckers),
     independent: { yes: true, no: false, auto: undefined }[job.independent ?? 'auto'],
   };
-  const combinedVerdict = joinVerdicts([checkHistory(history, checkRequest), ...logVerdicts]);
+  const { history, orderedClient, ...checked } = checkEachClient(prepared.history, checkRequest);
+  const combinedVerdict = joinVerdicts([checked.verdict, ...logVerdicts]);
   const checkMs = performance.now() - startTime;
   const verdict =
     verdictOnly === true
@@ -93,6 +94,7 @@ async function checkReading(
     verdict: withoutOrder({ ...verdict, checkMs, ...(helpers && { workers: helpers.threads }) }),
     notes: [...notes, ...custom.flatMap(({ warnings }) => warnings)],
     reading: summary,
+    orderedClient,
     shown: selectEvidence(history, verdict),
   };
   const recorded = initials

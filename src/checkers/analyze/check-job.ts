@@ -112,6 +112,8 @@ async function checkTransactions(
   const startTime = performance.now();
   const verdict = checkColumnarTxns(txns, history.header, { ...request, verdictOnly });
   const checkMs = performance.now() - startTime;
+  if (verdict.valid === false && history.mayBeMisread)
+    decline('a more lenient reading may be valid');
   const anomalies = verdict.valid === false ? verdict.anomalies : [];
   const eventIndices = new Set(anomalies.flatMap((a) => [...a.operations, ...(a.optional ?? [])]));
   const events = eventIndices.size === 0 ? [] : await readEvents(path, eventIndices, { timedOut });

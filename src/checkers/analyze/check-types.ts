@@ -64,6 +64,8 @@ export interface CheckResult {
   readonly reading?: string | undefined;
   /** The answers that select the reading that the verdict shows, for callers that read the history again. */
   readonly answers?: Assumptions;
+  /** If set, the verdict refers to the events as `orderClient` arranges them for this client. */
+  readonly orderedClient?: number | string | undefined;
   /**
    * The reason why the history could not be checked in columnar form (the fast path). It is absent if the fast path was
    * used.

@@ -289,10 +289,8 @@ describe.each([
   test.each<[string, Operation[]]>([
     ['the last read', [update(1), read()]],
     ['two reads before an update', [update(1), read(), read(), update(2)]],
-  ])('takes %s as final only in a queue, if none was stale', async (_, operations) => {
-    expect(await check(...operations)).toMatch(
-      f === 'add' ? /^unknown\n.*final-reads=yes/ : /^false\nlost .*taken as the final one/,
-    );
+  ])('does not take %s as final, although none was stale', async (_, operations) => {
+    expect(await check(...operations)).toMatch(/^unknown\n.*final-reads=yes/);
   });
 
   test.each<[string, Operation[]]>([

@@ -69,6 +69,7 @@ describe('queue', () => {
   const dequeue = (element: number): Operation => [1, 'dequeue', 'nil', `${element}`];
   const empty: Operation = [1, 'dequeue', 'nil', 'nil', 'fail', ':error :empty'];
   const timedOut: Operation = [2, 'dequeue', 'nil', 'nil', 'fail', ':error :timeout'];
+  const FINAL = { assumptions: { 'final-reads': 'yes' } };
   const drain = (...inner: readonly Operation[]): string =>
     `{:process 1, :type :invoke, :f :drain, :value nil}\n${edn(...inner)}{:process 1, :type :ok, :f :drain, :value :exhausted}`;
 
@@ -78,7 +79,8 @@ describe('queue', () => {
     [[1, 'dequeue', 'nil', ':exhausted', 'fail']],
   ])('treats a dequeue that failed as empty as an observation (%#)', async (found) => {
     const lost = edn(enqueue(5), enqueue(6), dequeue(5), found);
-    expect(await checkText(lost)).toMatch(/^false\nlost enqueue 6/);
+    expect(await checkText(lost)).toMatch(/^unknown\n.*final-reads=yes/);
+    expect(await checkText(lost, FINAL)).toMatch(/^false\nlost enqueue 6/);
     expect(await checkText(lost, { model: 'queue' })).toMatch(/^false/);
     const complete = edn(enqueue(5), dequeue(5), found);
     expect(await checkText(complete)).toMatch(/^true/);
@@ -90,7 +92,7 @@ describe('queue', () => {
     expect(await checkText(redelivered)).toMatch(/^true/);
     expect(await checkText(redelivered, { model: 'queue' })).toMatch(/^true/);
     expect(await checkText(edn(enqueue(5), timedOut, empty))).toMatch(/^true/);
-    expect(await checkText(edn(enqueue(5), enqueue(6), timedOut, empty))).toMatch(/^false/);
+    expect(await checkText(edn(enqueue(5), enqueue(6), timedOut, empty), FINAL)).toMatch(/^false/);
     const crashed: Operation = [2, 'dequeue', 'nil', 'nil', 'info'];
     expect(await checkText(edn(enqueue(5), crashed, [1, 'dequeue', 'nil'], dequeue(5)))).toMatch(
       /^true/,
@@ -129,7 +131,7 @@ describe('queue', () => {
     ['[:timeout "empty"]', true],
   ])('decides whether the error %s is about the queue', async (error, isValid) => {
     const failed: Operation = [1, 'dequeue', 'nil', 'nil', 'fail', `:error ${error}`];
-    const verdict = await checkText(edn(enqueue(5), enqueue(6), dequeue(5), failed));
+    const verdict = await checkText(edn(enqueue(5), enqueue(6), dequeue(5), failed), FINAL);
     expect(verdict.split('\n')[0]).toBe(`${isValid}`);
   });
 
@@ -141,7 +143,7 @@ describe('queue', () => {
         { process: 0, type: 'invoke', f: 'dequeue', value: null },
         { process: 0, type: 'fail', f: 'dequeue', value: null, error: { type, queue: 'jobs' } },
       ]);
-    expect(await checkText(text('empty'))).toMatch(/^false\nlost/);
+    expect(await checkText(text('empty'), FINAL)).toMatch(/^false\nlost/);
     expect(await checkText(text('pool-exhausted'))).toMatch(/^unknown/);
   });
 
@@ -170,8 +172,10 @@ describe('queue', () => {
   });
 
   test('does not let a later failure explain an empty dequeue', async () => {
-    expect(await checkText(edn(enqueue(5), empty, timedOut))).toMatch(/^false\nlost/);
-    expect(await checkText(edn(enqueue(5), empty, timedOut, empty))).toMatch(/^false\nlost/);
+    expect(await checkText(edn(enqueue(5), empty, timedOut))).toMatch(/^unknown\n.*never left/);
+    expect(await checkText(edn(enqueue(5), empty, timedOut, empty))).toMatch(
+      /^unknown\n.*never left/,
+    );
   });
 
   test('requires an element as often as it was acknowledged', async () => {

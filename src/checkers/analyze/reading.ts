@@ -4,6 +4,7 @@
  */
 import { shellQuote } from '../../base/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
+import type { TieQuestion } from '../../history/formats/record-sink.ts';
 import type { ReadOptions } from '../../history/read.ts';
 import type { Verdict } from '../verdict.ts';
 import type { Assumptions, CheckResult } from './check-types.ts';
@@ -207,16 +208,22 @@ export function asAmbiguous(result: CheckResult, why: string): CheckResult {
   };
 }
 
+function describeTies(question: TieQuestion): Question<string> {
+  if (question.id === 'tick-order')
+    return { ...question, allowed: ['rows', 'any'], isStrictFirst: true };
+  const isStrictFirst = question.answers[0] === 'sequential';
+  return {
+    ...question,
+    allowed: ['overlap', 'sequential'],
+    stricter: ['sequential'],
+    isStrictFirst,
+  };
+}
+
 /** Returns the options with which the reader leaves the order of events to a reading. */
 export function orderChoices(reading: Reading): Pick<ReadOptions, 'chooseOrder' | 'chooseTies'> {
   return {
     chooseOrder: () => reading.choose({ id: 'order', answers: ['lines', 'time'] }),
-    chooseTies: (answers) =>
-      reading.choose({
-        id: 'ties',
-        answers,
-        allowed: ['overlap', 'sequential'],
-        stricter: ['sequential'],
-      }),
+    chooseTies: (question) => reading.choose(describeTies(question)),
   };
 }

@@ -4,10 +4,10 @@ import { Edges, PROCESS } from './edges.ts';
 
 /**
  * Returns a copy of the edges with an edge to each transaction from the last committed transaction of its process.
- * Returns `edges` itself unless `txns.untimed` is set.
+ * Returns `edges` itself unless `txns.untimed` or `txns.hasTies` is set.
  */
-export function withProcessEdges({ untimed, n, lane, type }: Txns, edges: Edges): Edges {
-  if (untimed !== true) return edges;
+export function withProcessEdges({ untimed, hasTies, n, lane, type }: Txns, edges: Edges): Edges {
+  if (untimed !== true && hasTies !== true) return edges;
   const all = new Edges(edges.nodes, edges.n + n);
   for (let e = 0; e < edges.n; e++)
     all.add(edges.from[e] as number, edges.to[e] as number, edges.kind[e] as number);

@@ -1,6 +1,6 @@
 /** Converts the events of a history to transaction columns, and infers the transaction kind. */
 import type { Value } from '../../base/operation.ts';
-import type { HistoryEvent } from '../../history/event.ts';
+import { clientOf, type HistoryEvent } from '../../history/event.ts';
 import {
   FAIL,
   INFO,
@@ -44,6 +44,7 @@ export function toTxnColumns(events: Iterable<HistoryEvent>, kind: TxnKind): Txn
   const openTxns = new Map<number | string, { t: number; invoke: HistoryEvent }>();
   let lastIndex = -1;
   let untimed = false;
+  let hasTies = false;
   const placeholders = new Set<number | string>();
   for (const event of events) {
     if (!(event.index > lastIndex) || !Number.isSafeInteger(event.index))
@@ -55,7 +56,8 @@ export function toTxnColumns(events: Iterable<HistoryEvent>, kind: TxnKind): Txn
     if (event.type === 'invoke') {
       if (openTxn !== undefined) throw malformed(event, 'already has an open transaction');
       untimed ||= event.untimedClient !== undefined;
-      const client = clientOf(event, placeholders);
+      hasTies ||= event.tiedClient !== undefined;
+      const client = sessionOf(event, placeholders);
       const t = builder.invoke(client, event.index, parseMicros(builder, event, event));
       openTxns.set(event.process, { t, invoke: event });
       continue;
@@ -74,13 +76,14 @@ export function toTxnColumns(events: Iterable<HistoryEvent>, kind: TxnKind): Txn
   return {
     ...builder.finish(),
     ...(untimed && { untimed }),
+    ...(hasTies && { hasTies }),
     ...(placeholders.size > 0 && { hasUnknownClients: true }),
   };
 }
 
 /** Returns the client of an invocation. A reused placeholder is made unique, because it must not imply a session. */
-function clientOf(invoke: HistoryEvent, placeholders: Set<number | string>): number | string {
-  const client = invoke.untimedClient ?? invoke.process;
+function sessionOf(invoke: HistoryEvent, placeholders: Set<number | string>): number | string {
+  const client = clientOf(invoke);
   if (invoke.unknownClient === undefined) return client;
   if (placeholders.has(client)) return `${client}/${invoke.index}`;
   placeholders.add(client);

@@ -1,12 +1,16 @@
 /** Analyzes counters whose increments differ. That is NP-hard, so the result may be `not-applicable`. */
 import type { Value } from '../../base/operation.ts';
+import type { HistoryEvent } from '../../history/event.ts';
 import { type Call, isFailed } from '../calls.ts';
 import { computeBounds, deltaOf } from '../counter-bounds.ts';
+import { type Decimals, INTEGERS, toUnits } from '../decimals.ts';
 import type { Limits } from '../verdict.ts';
 import { type Conflict, type SearchResult, notApplicable } from './conflict.ts';
 import { observedSum } from './counter.ts';
 import { type CounterOperation, searchCounter } from './counter-search.ts';
 import { getDefaultStepLimit } from './frontier/limits.ts';
+
+type OutOfBounds = Extract<Conflict, { kind: 'out-of-bounds' }>;
 
 /** Returns whether the key has only reads and adds, and its sums are exact in any order. */
 export function isIntegerCounter(calls: readonly Call[], initial: Value): boolean {
@@ -19,9 +23,25 @@ export function isIntegerCounter(calls: readonly Call[], initial: Value): boolea
   return Number.isInteger(initial ?? 0) && total + Math.abs(Number(initial)) < 2 ** 50;
 }
 
+/** Converts a counter's amounts to units of their last decimal place, so that the algorithms for integers apply. */
+export function inUnits(calls: readonly Call[], decimals: Decimals): readonly Call[] {
+  if (decimals === INTEGERS) return calls;
+  const convert = (event: HistoryEvent): HistoryEvent => {
+    const amounts = (['value', 'result'] as const).flatMap((field) =>
+      typeof event[field] === 'number' ? [[field, toUnits(event[field], decimals)]] : [],
+    );
+    return { ...event, ...Object.fromEntries(amounts) } as HistoryEvent;
+  };
+  return calls.map((call) => ({
+    ...call,
+    invoke: convert(call.invoke),
+    end: call.end && convert(call.end),
+  }));
+}
+
 /** Returns the first observation that violates its bounds, which every linearization would respect. */
-export function findOutOfBounds(calls: readonly Call[], initial: number): Conflict | undefined {
-  let first: Extract<Conflict, { kind: 'out-of-bounds' }> | undefined;
+export function findOutOfBounds(calls: readonly Call[], initial: number): OutOfBounds | undefined {
+  let first: OutOfBounds | undefined;
   for (const sign of [1, -1] as const) {
     const { values, since } = computeBounds(calls, initial, sign, observedNumber);
     calls.forEach((call, op) => {

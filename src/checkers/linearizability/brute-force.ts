@@ -31,8 +31,7 @@ export function bruteForce<S>(calls: readonly Call[], model: Model<S>): boolean 
     if (deadEnds.has(memoKey)) return false;
     for (const [i, call] of candidates.entries()) {
       if ((done & (1 << i)) !== 0) continue;
-      // An operation that completed before this one was invoked must be linearized first.
-      if (candidates.some((other, j) => (done & (1 << j)) === 0 && other.ret < call.call)) continue;
+      if (candidates.some((other, j) => (done & (1 << j)) === 0 && precedes(other, call))) continue;
       const nextState = model.step(state, toOp(call), toOutcome(call));
       if (nextState !== undefined && canLinearizeRest(done | (1 << i), nextState)) return true;
     }
@@ -40,4 +39,11 @@ export function bruteForce<S>(calls: readonly Call[], model: Model<S>): boolean 
     return false;
   };
   return canLinearizeRest(0, model.init);
+}
+
+/** An operation precedes those that were invoked after it completed, and the later ones of its client. */
+function precedes(a: Call, b: Call): boolean {
+  const { tiedClient } = a.invoke;
+  const isSameClient = tiedClient !== undefined && tiedClient === b.invoke.tiedClient;
+  return a.ret < b.call || (isSameClient && isDefinite(a) && a.call < b.call);
 }

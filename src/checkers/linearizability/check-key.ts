@@ -3,9 +3,10 @@ import type { Value } from '../../base/operation.ts';
 import { type Call, isIndeterminate } from '../calls.ts';
 import type { Model } from '../checker.ts';
 import { type Columns, isInapplicable, registerColumns, containsAdd } from '../columns.ts';
+import { INTEGERS, describeSums, toUnits } from '../decimals.ts';
 import { type ObjectKind, builtInModel } from '../models/models.ts';
 import type { Limits } from '../verdict.ts';
-import { findOutOfBounds, isIntegerCounter, linearizeCounter } from './any-counter.ts';
+import { findOutOfBounds, inUnits, isIntegerCounter, linearizeCounter } from './any-counter.ts';
 import { listPositions } from './append-list.ts';
 import { textPositions } from './append-text.ts';
 import { type Positions, checkChain } from './chain.ts';
@@ -45,6 +46,7 @@ export type AlgorithmUsed =
   | 'inclusion'
   | 'backtracking'
   | 'greedy'
+  | 'client-order'
   | 'frontier'
   | 'wgl';
 
@@ -158,7 +160,9 @@ function runFrontier(
   { calls, kind, initial, model }: KeyTask,
   options: Parameters<typeof checkFrontier>[1],
 ): KeyResult {
-  const columns = kind === 'register' ? registerColumns(calls, initial) : undefined;
+  const isExact =
+    kind === 'register' && (!containsAdd(calls) || describeSums(calls, initial) === INTEGERS);
+  const columns = isExact ? registerColumns(calls, initial) : undefined;
   if (columns === undefined || isInapplicable(columns)) {
     const { result, widest } = checkFrontier(modelTask(calls, model), options);
     return { by: 'frontier', result, widest };
@@ -168,7 +172,7 @@ function runFrontier(
   return { by: 'frontier', result, widest, columns, ...(values && { states: values }) };
 }
 
-function checkByFastRules(task: KeyTask): KeyResult | undefined {
+export function checkByFastRules(task: KeyTask): KeyResult | undefined {
   const { calls, kind, initial } = task;
   switch (kind) {
     case 'register': {
@@ -211,6 +215,8 @@ function checkRegister({
   hasAdd = containsAdd(calls),
 }: KeyTask): KeyResult {
   if (hasAdd) {
+    if (describeSums(calls, initial) !== INTEGERS)
+      return { by: 'zones', result: notApplicable('the amounts have fractions') };
     const algorithm = calls.some(isAddWithoutResult) ? 'matching' : 'chain';
     const counter = checkPositions(algorithm, counterPositions(calls, initial));
     if (counter.result.type !== 'not-applicable') return counter;
@@ -220,12 +226,17 @@ function checkRegister({
   return { by: 'zones', result: checkZones(columns, verdictOnly !== true), columns };
 }
 
-function checkAnyCounter({ calls, initial, algorithm, limits }: KeyTask): KeyResult | undefined {
-  if (!containsAdd(calls) || !isIntegerCounter(calls, initial)) return undefined;
-  const conflict = findOutOfBounds(calls, Number(initial));
+function checkAnyCounter(task: KeyTask): KeyResult | undefined {
+  if (!containsAdd(task.calls) || typeof (task.initial ?? 0) !== 'number') return undefined;
+  const decimals = describeSums(task.calls, task.initial);
+  const calls = inUnits(task.calls, decimals);
+  const initial = toUnits(Number(task.initial), decimals);
+  if (decimals.scale === undefined || !isIntegerCounter(calls, initial)) return undefined;
+  const found = findOutOfBounds(calls, initial);
+  const conflict = found && { ...found, bound: found.bound / decimals.scale };
   if (conflict !== undefined) return { by: 'bounds', result: { type: 'invalid', conflict } };
-  if (algorithm !== 'auto') return undefined;
-  return { by: 'backtracking', result: linearizeCounter(calls, Number(initial), limits) };
+  if (task.algorithm !== 'auto') return undefined;
+  return { by: 'backtracking', result: linearizeCounter(calls, initial, task.limits) };
 }
 
 /**

@@ -4,6 +4,7 @@
  */
 import type { Value } from '../../base/operation.ts';
 import { type Call, type Id, valueId } from '../calls.ts';
+import { describeSums } from '../decimals.ts';
 import type { Conflict } from './conflict.ts';
 
 type ListConflict = Extract<Conflict, { kind: 'phantom' | 'forked' | 'wrong-answer' }>;
@@ -78,7 +79,9 @@ function confirmBound(
     if (sign * delta > 0 ? isCertain : isPossible) bound += delta;
   }
   const value = observed ?? 0;
-  return bound === conflict.bound && (typeof value !== 'number' || sign * value < sign * bound);
+  const { round, tolerance } = describeSums(calls, start);
+  const isBeyond = typeof value !== 'number' || sign * value < sign * round(bound) - tolerance;
+  return round(bound) === conflict.bound && isBeyond;
 }
 
 /**

@@ -9,6 +9,7 @@ import { type ObjectKind, builtInModel } from '../models/models.ts';
 import { suspectRows } from '../suspect-rows.ts';
 import type { Anomaly } from '../verdict.ts';
 import { classifyConflict } from './anomaly-form.ts';
+import { describeClientOrders, evidenceFromClientOrder } from './ties/check-tied-key.ts';
 import { confirmPositions } from './confirm-positions.ts';
 import { confirmInvalid, confirmLockCounts } from './confirm.ts';
 import { type Conflict, blamedRows, findCulprit, conflictRows } from './conflict.ts';
@@ -54,11 +55,13 @@ export function buildAnomaly(
   const invocationIndex = (row: number): number => (calls[row] as Call).invoke.index;
   const { form, lost, lastSeenNs } = classifyConflict(task, conflict, evidence, crashesNs) ?? {};
   const loss = lost === undefined ? '' : `The acknowledged ${describeOperation(lost)} was lost. `;
+  const cited = [...evidence.strong, ...evidence.optional].map((row) => calls[row] as Call);
+  const orders = keyResult.by === 'client-order' ? describeClientOrders(cited) : [];
   return {
     type: 'nonlinearizable',
     ...(form !== undefined && { form }),
     ...(key !== undefined && { key }),
-    why: `${loss}${explainMarked(calls, evidence)}`,
+    why: [`${loss}${explainMarked(calls, evidence)}`, ...orders].join(' '),
     operations: evidence.strong.map(invocationIndex),
     optional: evidence.optional.map(invocationIndex),
     detail: {
@@ -100,6 +103,8 @@ function findEvidence(task: KeyTask, keyResult: KeyResult, conflict: Conflict): 
       const confirmed = confirmPositions(task.calls, conflict, task.initial, 'counter');
       return { ...plainEvidence(task, conflict), confirmed };
     }
+    case 'client-order':
+      return evidenceFromClientOrder(task, conflict);
     case 'queue':
     case 'inclusion':
       return evidenceFromRule(task, keyResult, conflict);

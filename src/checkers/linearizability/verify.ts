@@ -1,5 +1,5 @@
 /**
- * Verifies a linearization by replaying it against the sequential model and checking real-time order.
+ * Verifies a linearization by replaying it against the sequential model and checking real-time order and the order of each client.
  *
  * It works on the recorded events and shares no code with the algorithms that build linearizations.
  */
@@ -22,6 +22,7 @@ export function verifyLinearization<S>(
   const prefetcher = Prefetcher.of(calls);
   let state = model.init;
   let latestCall = -1;
+  const latestOfClient = new Map<unknown, number>();
   for (let at = 0; at < order.length; at++) {
     const row = order[at] as number;
     const call = calls[row];
@@ -37,6 +38,13 @@ export function verifyLinearization<S>(
     if (returnTime < latestCall)
       return `${describe(call)} completed before a preceding operation was invoked`;
     latestCall = Math.max(latestCall, call.call);
+    const { tiedClient } = call.invoke;
+    if (tiedClient !== undefined) {
+      const latest = latestOfClient.get(tiedClient) ?? -1;
+      if (returnTime !== Infinity && call.call < latest)
+        return `${describe(call)} follows a later operation of its client`;
+      latestOfClient.set(tiedClient, Math.max(latest, call.call));
+    }
     const nextState = model.step(state, toOp(call), toOutcome(call));
     if (nextState === undefined)
       return `${describe(call)} could not have returned its result at that position`;

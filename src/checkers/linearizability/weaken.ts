@@ -15,7 +15,7 @@ import { isExactSum } from '../columns.ts';
 import { ValueIndex } from '../value-index.ts';
 
 /** A marker for an operation that requires or writes one of several values, or an unknown value. */
-const ANY_VALUE = Symbol('any');
+export const ANY_VALUE = Symbol('any');
 
 export type WeakeningLevel = 'strong' | 'optional' | 'blind' | 'out';
 
@@ -142,7 +142,10 @@ function dropUnobserved(calls: readonly Call[], levels: WeakeningLevel[]): void 
 }
 
 /** Returns the value that the operation requires, or `ANY_VALUE` if several values or an unknown one would do. */
-function requiredValue(call: Call, level: WeakeningLevel): Value | typeof ANY_VALUE | undefined {
+export function requiredValue(
+  call: Call,
+  level: WeakeningLevel,
+): Value | typeof ANY_VALUE | undefined {
   if (level === 'out') return undefined;
   if (level === 'blind' && replacedValues(call) !== undefined) return undefined;
   const { invoke, end } = call;
@@ -156,7 +159,7 @@ function requiredValue(call: Call, level: WeakeningLevel): Value | typeof ANY_VA
   return deletedCount === 1 || invoke.f === 'add' ? ANY_VALUE : undefined;
 }
 
-function writtenValue(call: Call): Value | typeof ANY_VALUE {
+export function writtenValue(call: Call): Value | typeof ANY_VALUE {
   const newValue = replacedValues(call)?.[1];
   if (newValue !== undefined) return newValue;
   if (call.invoke.f === 'delete') return null;

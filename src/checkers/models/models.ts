@@ -5,14 +5,13 @@ import { NameSet } from '../../history/name-set.ts';
 import { isWriting } from '../../history/written.ts';
 import { type Call, isDefinite, isOk } from '../calls.ts';
 import type { Model } from '../checker.ts';
-import { containsAdd } from '../columns.ts';
 import type { Interpretation } from '../interpretation.ts';
 import { appendKvModel } from './append-kv.ts';
 import { appendListModel } from './append-list.ts';
 import { multiRegisterModel } from './multi-register.ts';
 import { mutexModel, reentrantMutexModel } from './mutex.ts';
 import { bagModel, queueModel } from './queue.ts';
-import { registerModel } from './register.ts';
+import { modelOfRegister } from './register.ts';
 import { setModel } from './set.ts';
 import { stackModel } from './stack.ts';
 import { versionedModel } from './versioned-register.ts';
@@ -141,7 +140,7 @@ function kindByCalls(calls: readonly Call[]): ObjectKind {
 }
 
 const MODELS: Readonly<Record<ObjectKind, (initial: Value, calls: readonly Call[]) => object>> = {
-  register: (initial, calls) => registerModel({ initial, nullIsZero: containsAdd(calls) }),
+  register: (initial, calls) => modelOfRegister(initial, calls),
   list: appendListModel,
   versioned: (initial, calls) => versionedModel(true, initial, calls),
   revised: (initial, calls) => versionedModel(false, initial, calls),

@@ -12,11 +12,19 @@ import type { HistoryHeader } from '../../history/event.ts';
 import { given } from '../../base/given.ts';
 import { itemsOf } from '../../history/written.ts';
 import { type Call, valueId, isFailed, isOk, describeInvocation } from '../calls.ts';
+import { type Decimals, describeAmounts } from '../decimals.ts';
 import { listUnreadable, unreadableResult } from '../unreadable.ts';
 import type { Anomaly } from '../verdict.ts';
 import { findFinalReads } from './final-reads.ts';
 import { Findings } from './findings.ts';
-import { type Calls, type Property, countKeys, keyAnomaly, withResult } from './property.ts';
+import {
+  type Calls,
+  type Property,
+  countKeys,
+  keyAnomaly,
+  oncePerHistory,
+  withResult,
+} from './property.ts';
 import { ValueIndex, hasDistinctKeys } from '../value-index.ts';
 
 export const bank: Property = {
@@ -71,7 +79,7 @@ export const bank: Property = {
       case 'negative-balance':
         return [...balances.values()].some((b) => b < 0) ? undefined : 'no balance is negative';
       case 'wrong-total':
-        return isSameAmount(totalBalance(last), total) ? 'the total is correct' : undefined;
+        return isSameAmount(totalBalance(last), total, calls) ? 'the total is correct' : undefined;
       default:
         return balances.size === accounts.length &&
           accounts.every((account) => balances.has(valueId(account)))
@@ -107,6 +115,7 @@ function isChecked({ allowReadSkew }: HistoryHeader, call: Call): boolean {
 
 /** The total and accounts that every read must have. */
 interface ExpectedAccounts {
+  readonly calls: Calls;
   readonly header: HistoryHeader;
   readonly firstRead: Call;
   readonly total: number;
@@ -117,7 +126,8 @@ interface ExpectedAccounts {
 }
 
 /** Takes the expected total and accounts from the history's header, or else from the first read. */
-function expectedAccounts({ header, all }: Calls, firstRead: Call): ExpectedAccounts {
+function expectedAccounts(calls: Calls, firstRead: Call): ExpectedAccounts {
+  const { header, all } = calls;
   const { total: stated, accounts: listed } = header;
   const total = typeof stated === 'number' ? stated : totalBalance(firstRead);
   const accounts = Array.isArray(listed)
@@ -128,7 +138,7 @@ function expectedAccounts({ header, all }: Calls, firstRead: Call): ExpectedAcco
   let named: ValueIndex | undefined;
   const mayExist = (account: Value): boolean =>
     (named ??= ValueIndex.of(all.flatMap(accountsOfTransfer))).has(account);
-  return { header, firstRead, total, accounts, index: ValueIndex.of(accounts), mayExist };
+  return { calls, header, firstRead, total, accounts, index: ValueIndex.of(accounts), mayExist };
 }
 
 /** Returns the accounts of a transfer, which is either a map or a list that ends with the amount. */
@@ -149,11 +159,33 @@ function mayDiffer(read: Call, expected: ExpectedAccounts): boolean {
   );
 }
 
-/** Compares whole amounts exactly, and allows for rounding if one has a fraction. */
-function isSameAmount(a: number, b: number): boolean {
-  if (Number.isInteger(a) && Number.isInteger(b)) return a === b;
-  return Math.abs(a - b) <= 1e-9 * Math.max(1, Math.abs(a));
+function isSameAmount(a: number, b: number, calls: Calls): boolean {
+  return a === b || Math.abs(a - b) <= describeBalances(calls).tolerance;
 }
+
+/** A number with more digits has the rounding error of a binary sum, and so says nothing about the places of the amounts. */
+const EXACT_DIGITS = 13;
+
+/** Integer balances with the right total never need this pass over the history. */
+const describeBalances = oncePerHistory(({ header, all }): Decimals => {
+  const amounts = new Set<number>(typeof header['total'] === 'number' ? [header['total']] : []);
+  let magnitude = 0;
+  let accounts = 0;
+  for (const call of all) {
+    const transferred = call.invoke.f === 'transfer' ? itemsOf(call.invoke.value).flat() : [];
+    for (const each of transferred) if (typeof each === 'number') amounts.add(each);
+    const balances =
+      isSuccessfulRead(call) && hasBalances(call) ? entriesOf(call).map(balanceOf) : [];
+    for (const each of balances)
+      if (Number(each.toPrecision(EXACT_DIGITS)) === each) amounts.add(each);
+    magnitude = Math.max(
+      magnitude,
+      balances.reduce((sum, each) => sum + Math.abs(each), 0),
+    );
+    accounts = Math.max(accounts, balances.length);
+  }
+  return describeAmounts([...amounts], 2 * (all.length + accounts), magnitude);
+});
 
 function checkRead(read: Call, expected: ExpectedAccounts, findings: Findings): void {
   const entries = entriesOf(read);
@@ -169,7 +201,7 @@ function checkRead(read: Call, expected: ExpectedAccounts, findings: Findings): 
   const differs = known !== expected.index.size || entries.length !== expected.accounts.length;
   if (differs && !mayDiffer(read, expected))
     return findings.add('wrong-accounts', read, () => wrongAccountsAnomaly(read, expected));
-  if (!isSameAmount(sum, expected.total))
+  if (!isSameAmount(sum, expected.total, expected.calls))
     findings.add('wrong-total', read, () => wrongTotalAnomaly(read, expected));
   if (isOverdrawn && expected.header['negativeBalances'] !== true)
     findings.add('negative-balance', read, () => negativeBalanceAnomaly(read));
@@ -202,7 +234,10 @@ function negativeBalanceAnomaly(read: Call): Anomaly {
 }
 
 function totalBalance(read: Call): number {
-  return entriesOf(read).reduce<number>((sum, entry) => sum + balanceOf(entry), 0);
+  const balances = entriesOf(read).map(balanceOf);
+  const magnitude = balances.reduce((sum, balance) => sum + Math.abs(balance), 0);
+  const { round } = describeAmounts(balances, balances.length, magnitude);
+  return round(balances.reduce((sum, balance) => sum + balance, 0));
 }
 
 /** Returns whether the result of a read is a list of balances of distinct accounts. */

@@ -15,6 +15,7 @@ import {
   describeInvocation,
 } from '../calls.ts';
 import { computeBounds } from '../counter-bounds.ts';
+import { INTEGERS, describeSums } from '../decimals.ts';
 import { Findings } from './findings.ts';
 import {
   type Calls,
@@ -39,6 +40,7 @@ export const counter: Property = {
     const initial = initialCount(calls);
     if (initial === undefined) return notCheckable('The initial value is not a number.');
     for (const keyCalls of keys.values()) {
+      const { round, tolerance } = describeSums(keyCalls, initial);
       const lowerBounds = computeBounds(keyCalls, initial, 1).values;
       const upperBounds = computeBounds(keyCalls, initial, -1).values;
       keyCalls.forEach((call, position) => {
@@ -46,10 +48,10 @@ export const counter: Property = {
         const observed = observedValue(call);
         if (observed === undefined) return;
         count.observations++;
-        const lower = lowerBounds[position] as number;
-        const upper = upperBounds[position] as number;
-        count.widest = Math.max(count.widest, upper - lower);
-        if (typeof observed === 'number' && observed >= lower && observed <= upper) return;
+        const lower = round(lowerBounds[position] as number);
+        const upper = round(upperBounds[position] as number);
+        count.widest = Math.max(count.widest, round(upper - lower));
+        if (isWithin(observed, lower - tolerance, upper + tolerance)) return;
         count.outOfBounds++;
         findings.add('out-of-bounds', call, () => outOfBoundsAnomaly(call, observed, lower, upper));
       });
@@ -73,7 +75,8 @@ export const counter: Property = {
       if (required || delta < 0) lower += delta;
       if (required || delta > 0) upper += delta;
     }
-    return typeof observed === 'number' && observed >= lower && observed <= upper
+    const { round, tolerance } = describeKeys(calls).get(call.invoke.key) ?? INTEGERS;
+    return isWithin(observed, round(lower) - tolerance, round(upper) + tolerance)
       ? `${observed} lies between ${lower} and ${upper}`
       : undefined;
   },
@@ -108,6 +111,15 @@ const listAdds = oncePerHistory(({ all }) => {
   return { keys, deltas, invoked, acknowledged };
 });
 
+const describeKeys = oncePerHistory(({ header, all }) => {
+  const keys = [...groupByKey(all)];
+  return new Map(keys.map(([key, keyCalls]) => [key, describeSums(keyCalls, header.initial)]));
+});
+
+function isWithin(observed: number | string, lower: number, upper: number): boolean {
+  return typeof observed === 'number' && observed >= lower && observed <= upper;
+}
+
 function initialCount({ header }: Calls): number | undefined {
   const { initial = null } = header;
   if (initial === null) return 0;
@@ -119,12 +131,15 @@ export function findNonCounterOperations({ all }: Calls): Unreadable[] {
   return listUnreadable(all, (call) =>
     isSupported(call)
       ? undefined
-      : unreadableWrite(call, 'is neither a read nor an add of an integer'),
+      : unreadableWrite(call, 'is neither a read nor an add of a number'),
   );
 }
 
 function isSupported({ invoke: { f, value } }: Call): boolean {
-  return f === 'read' || (f === 'add' && Number.isSafeInteger(value));
+  return (
+    f === 'read' ||
+    (f === 'add' && typeof value === 'number' && Math.abs(value) <= Number.MAX_SAFE_INTEGER)
+  );
 }
 
 /** Returns the value of the counter that a read or an add returned, if any. */

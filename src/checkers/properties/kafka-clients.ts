@@ -3,8 +3,10 @@
  * consumer must receive consecutive messages of each log. Anomalies within one operation have the prefix `int-`.
  *
  * A subscribed consumer can be rebalanced at any time, so if any client subscribes, polls are compared only within an
- * operation. Even there, keys that the operation's `rebalance-log` mentions are exempt.
+ * operation. Even there, keys that the operation's `rebalance-log` mentions are exempt. If the header has
+ * `omitsRebalances`, that log was not recorded, so such an anomaly only prevents a pass.
  */
+import { clientOf, type HistoryHeader } from '../../history/event.ts';
 import type { IntList } from '../../base/int-list.ts';
 import type { Value } from '../../base/operation.ts';
 import { itemsOf } from '../../history/written.ts';
@@ -16,8 +18,14 @@ import type { LogRecord, LogRecords } from './kafka-records.ts';
 import { nameOperation } from './property.ts';
 import { NONE } from '../value-index.ts';
 
-export function checkClientOrder(logs: Logs, findings: LogFindings): void {
+/** Returns why the verdict is in doubt, if a rebalance that was not recorded could explain a poll. */
+export function checkClientOrder(
+  logs: Logs,
+  findings: LogFindings,
+  header: HistoryHeader,
+): string | undefined {
   const { records } = logs;
+  let doubt: string | undefined;
   const subscribes = records.assignments.some((at) => records.calls[at]?.invoke.f === 'subscribe');
   forEachSuccession(
     records,
@@ -25,17 +33,31 @@ export function checkClientOrder(logs: Logs, findings: LogFindings): void {
     (send) => !records.isFailed(send),
     (before, after) => records.isFailed(after) || checkSends(logs, before, after, findings),
   );
+  const doubts: PollFindings = {
+    add(type, cited) {
+      const poll = nameOperation(records.at(cited.at(-1) as number).call);
+      doubt ??= `${poll} is an ${type} unless a rebalance explains it, which history.txt and jepsen.log do not record. Check history.edn instead.`;
+    },
+  };
   // The polls of a transaction that did not commit do not advance the consumer.
   forEachSuccession(
     records,
     records.polled,
     (poll) => records.isOk(poll),
     (before, after) => {
-      if (!subscribes || records.operationOf(before) === records.operationOf(after))
-        checkPolls(logs, before, after, findings);
+      if (subscribes && records.operationOf(before) !== records.operationOf(after)) return;
+      checkPolls(
+        logs,
+        before,
+        after,
+        subscribes && header['omitsRebalances'] === true ? doubts : findings,
+      );
     },
   );
+  return doubt;
 }
+
+type PollFindings = Pick<LogFindings, 'add'>;
 
 /** The last record of one client in each log, by the ID of the log. */
 type Position = Map<number, number>;
@@ -120,7 +142,7 @@ function checkSends(logs: Logs, before: number, after: number, findings: LogFind
   findings.add(type, [before, after], explainDisorder('sent', from, to));
 }
 
-function checkPolls(logs: Logs, before: number, after: number, findings: LogFindings): void {
+function checkPolls(logs: Logs, before: number, after: number, findings: PollFindings): void {
   const { records } = logs;
   const from = logs.offsetOf(before);
   const to = logs.offsetOf(after);
@@ -152,5 +174,5 @@ function describeSuccession(verb: 'sent' | 'polled', before: LogRecord, after: L
   const log = `${verb === 'sent' ? 'to' : 'from'} log ${after.key}`;
   return before.call === after.call
     ? `${nameOperation(after.call)} ${verb} ${before.message} and then ${after.message} ${log}`
-    : `Process ${after.call.invoke.process} ${verb} ${before.message} ${log} with ${nameOperation(before.call)} and then ${after.message} with ${nameOperation(after.call)}`;
+    : `Process ${clientOf(after.call.invoke)} ${verb} ${before.message} ${log} with ${nameOperation(before.call)} and then ${after.message} with ${nameOperation(after.call)}`;
 }

@@ -3,6 +3,7 @@
  * operations. A *record* is one occurrence of a message in a send or in the result of a poll. Records are numbered in
  * invocation order, and then in the order within each operation.
  */
+import { clientOf } from '../../history/event.ts';
 import { IntList } from '../../base/int-list.ts';
 import type { Value } from '../../base/operation.ts';
 import { type Call, type Id, valueId } from '../calls.ts';
@@ -69,7 +70,7 @@ export class LogRecords {
   addOperation(operation: number, { invoke, end, call }: Call): void {
     this.ranks[operation] = call;
     this.#outcome[operation] = end?.type === 'ok' ? OK : end?.type === 'fail' ? FAILED : 0;
-    this.#process[operation] = this.#processes.add(invoke.process);
+    this.#process[operation] = this.#processes.add(clientOf(invoke));
     if (invoke.f === 'assign' || invoke.f === 'subscribe') this.assignments.push(operation);
     if (invoke.final === true) this.finals.push(operation);
   }

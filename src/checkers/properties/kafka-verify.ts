@@ -1,4 +1,5 @@
 /** Verifies the anomalies of a Kafka history by scanning its records, without the indexes that the checker builds. */
+import { clientOf } from '../../history/event.ts';
 import { type Call, isFailed, isOk } from '../calls.ts';
 import { resetsPosition, wasRebalanced } from './kafka-clients.ts';
 import { type CitedRecord, type LogAnomalyType, citedRecords } from './kafka-findings.ts';
@@ -126,7 +127,8 @@ class RecordScan {
       this.#all.find(({ invoke }) => invoke.index === event),
     ) as [Call, Call];
     const between = this.#all.filter(
-      ({ invoke, call }) => invoke.process === b.invoke.process && a.call <= call && call <= b.call,
+      ({ invoke, call }) =>
+        clientOf(invoke) === clientOf(b.invoke) && a.call <= call && call <= b.call,
     );
     const advancing = new Set(
       between.filter((call) => call === b || (isSend ? !isFailed(call) : isOk(call))),

@@ -47,7 +47,7 @@ export const kafka: Property = {
     const findings = new LogFindings(calls, records);
     const logs = new Logs(records, findings, !hasFinalReads(calls));
     const losses = findLosses(calls, records);
-    checkClientOrder(logs, findings);
+    const ambiguity = checkClientOrder(logs, findings, calls.header);
     checkDependencies(records, findings);
     const acknowledged = records.countOk(records.sent);
     const polled = records.countOk(records.polled);
@@ -67,7 +67,7 @@ export const kafka: Property = {
         ...(logs.unpolled > 0 && { unpolled: logs.unpolled }),
         ...findings.counts(),
       },
-      ...given({ inapplicable: losses.incomplete ?? explainUnpolled(logs) }),
+      ...given({ ambiguity, inapplicable: losses.incomplete ?? explainUnpolled(logs) }),
     };
   },
 

@@ -2,6 +2,7 @@
  * Decides which reads of a set or a queue can show a loss if the history marks none as final. `lastReadsFinal` in the header
  * holds the user's answer, if there is one, and `recoveryNs` the time within which the test requires convergence.
  */
+import { clientOf } from '../../history/event.ts';
 import { firstWhere } from '../../base/first-where.ts';
 import { asFaults } from '../../history/jepsen-faults.ts';
 import { type Call, isOk } from '../calls.ts';
@@ -24,9 +25,8 @@ export interface Observations {
   readonly reads: readonly Call[];
 }
 
-/** What the keys of a history together show about its system. Each function needs a pass over them, so it caches its result. */
+/** What the keys of a history together show about its system. It needs a pass over them, so it caches its result. */
 export interface Staleness {
-  readonly mayBeStale: () => boolean;
   readonly longestLagNs: () => number;
 }
 
@@ -35,6 +35,14 @@ const PAUSE = { ns: 1e9, intervals: 5, lags: 3 };
 
 export const FINALITY_ADVICE =
   'If the system had converged before the last read of each client, use --assume final-reads=yes.';
+
+/**
+ * A system may lag even if no read shows it, because the history may end before the first stale read catches up. Only one
+ * that promises linearizability needs no time to converge, so its runs neither pause nor mark their final reads.
+ */
+function mayBeStale({ header }: Calls): boolean {
+  return header.checks?.includes('linearizable') !== true;
+}
 
 export function createRule(isFinal: LossRule['isFinal'], caveat = ''): LossRule {
   return { isFinal, ambiguous: [], confirmingReads: Infinity, caveat };
@@ -54,13 +62,12 @@ export function inferLossRule(
     const finals = new Set(lastReads);
     return createRule((read) => finals.has(read), ' The last reads were assumed to be final.');
   }
-  if (!staleness.mayBeStale())
+  if (!mayBeStale(calls))
     return {
       isFinal: ({ ret }) => ret > lastUpdate,
       ambiguous: lastReads,
       confirmingReads: 2,
-      caveat:
-        ' No operation is marked as final and no read was stale, so the last read was taken as the final one.',
+      caveat: '',
     };
   const quietNs = createQuietTimer(updates, calls);
   const recoveryNs = Number(calls.header['recoveryNs'] ?? Infinity);
@@ -80,7 +87,7 @@ export function inferLossRule(
 
 /** Identifies the replica that served a read, as far as the history tells. A client is taken to stay with one replica. */
 export function identifyReplica({ invoke }: Call): number | string | undefined {
-  return invoke.node ?? (invoke.unknownClient === true ? undefined : invoke.process);
+  return invoke.node ?? (invoke.unknownClient === true ? undefined : clientOf(invoke));
 }
 
 /** Returns the reads after which no other began on the same replica. */

@@ -4,9 +4,10 @@
  */
 import { minusOnes } from '../../base/int-list.ts';
 import { type Call, groupByKey, isFailed, isOk, describeInvocation } from '../calls.ts';
+import { type Decimals, describeSums, toUnits } from '../decimals.ts';
 import { findNonCounterOperations } from './counter.ts';
 import { Findings } from './findings.ts';
-import { type Calls, type Property, withResult, keyAnomaly } from './property.ts';
+import { type Calls, type Property, withResult, keyAnomaly, notCheckable } from './property.ts';
 
 /**
  * If the range of possible sums is wider than this, a read is only required to lie between the lowest and the highest
@@ -17,7 +18,7 @@ const RANGE_MAX = 1 << 22;
 export const pnCounter: Property = {
   name: 'pn-counter',
   demands: 'every final read equals the sum of the adds',
-  requires: 'It requires integer adds and reads that are marked as final.',
+  requires: 'It requires numeric adds and reads that are marked as final.',
 
   findUnreadable: findNonCounterOperations,
 
@@ -27,6 +28,8 @@ export const pnCounter: Property = {
     const count = { adds: 0, finalReads: 0, wrong: 0 };
     for (const keyCalls of keys.values()) {
       const sums = new PossibleSums(keyCalls, initialCount(calls));
+      if (sums.decimals.scale === undefined)
+        return notCheckable('The amounts have too many digits to be added exactly.');
       count.adds += sums.adds;
       for (const read of keyCalls.filter(isFinal)) {
         count.finalReads++;
@@ -34,7 +37,7 @@ export const pnCounter: Property = {
         count.wrong++;
         findings.add('wrong-sum', read, () => {
           const why = `The final ${describeInvocation(read)} returned ${JSON.stringify(read.end?.value)}, but the acknowledged and indeterminate adds ${sums.description}.`;
-          return keyAnomaly('wrong-sum', why, [read], { lower: sums.lower, upper: sums.upper });
+          return keyAnomaly('wrong-sum', why, [read], { ...sums.range });
         });
       }
     }
@@ -50,15 +53,18 @@ export const pnCounter: Property = {
   /** Confirms a wrong final read by enumerating the sums of all subsets of the indeterminate adds. */
   verify({ calls, last: read }) {
     if (!isFinal(read)) return 'the anomaly does not refer to a final read';
-    let sum = initialCount(calls);
+    const keyCalls = calls.all.filter(({ invoke }) => invoke.key === read.invoke.key);
+    const decimals = describeSums(keyCalls, initialCount(calls));
+    let sum = toUnits(initialCount(calls), decimals);
     const indeterminate: number[] = [];
-    for (const { invoke, end } of calls.all) {
-      if (invoke.f !== 'add' || invoke.key !== read.invoke.key || end?.type === 'fail') continue;
-      if (end?.type === 'ok') sum += invoke.value as number;
-      else indeterminate.push(invoke.value as number);
+    for (const { invoke, end } of keyCalls) {
+      if (invoke.f !== 'add' || end?.type === 'fail') continue;
+      if (end?.type === 'ok') sum += toUnits(invoke.value as number, decimals);
+      else indeterminate.push(toUnits(invoke.value as number, decimals));
     }
-    const observed = read.end?.value;
-    if (typeof observed !== 'number' || !Number.isSafeInteger(observed)) return undefined;
+    if (typeof read.end?.value !== 'number') return undefined;
+    const observed = toUnits(read.end.value, decimals);
+    if (!Number.isSafeInteger(observed)) return undefined;
     return hasSubsetSum(observed - sum, indeterminate)
       ? `${observed} is a possible sum`
       : undefined;
@@ -69,11 +75,13 @@ export const pnCounter: Property = {
     const key = calls.all.findLast(isFinal)?.invoke.key;
     let initial = initialCount(calls);
     let kept = 0;
-    const all = calls.all.filter((call) => {
-      if (call.invoke.key !== key || isFailed(call)) return false;
+    const keyCalls = calls.all.filter(({ invoke }) => invoke.key === key);
+    const { round } = describeSums(keyCalls, initial);
+    const all = keyCalls.filter((call) => {
+      if (isFailed(call)) return false;
       if (call.invoke.f !== 'add') return isFinal(call);
       if (!isOk(call) || kept++ < size) return true;
-      initial += call.invoke.value as number;
+      initial = round(initial + (call.invoke.value as number));
       return false;
     });
     return { header: { ...calls.header, initial }, all };
@@ -83,7 +91,7 @@ export const pnCounter: Property = {
     const read = calls.all.find(isFinal);
     if (read === undefined) return [];
     const keyCalls = calls.all.filter(({ invoke }) => invoke.key === read.invoke.key);
-    const { lower, upper } = new PossibleSums(keyCalls, initialCount(calls));
+    const { lower, upper } = new PossibleSums(keyCalls, initialCount(calls)).range;
     return [upper + 1, lower - 1].map((value) => withResult(calls, read, { value }));
   },
 };
@@ -118,6 +126,8 @@ function hasSubsetSum(target: number, numbers: readonly number[]): boolean {
 class PossibleSums {
   /** The number of adds, including the failed ones. */
   readonly adds: number;
+  readonly decimals: Decimals;
+  /** The lowest and the highest sum, in units of the last decimal place. */
   readonly lower: number;
   readonly upper: number;
   /** Bit i is set if `lower` + i is a possible sum. The bit set is undefined if the range exceeds `RANGE_MAX`. */
@@ -128,19 +138,20 @@ class PossibleSums {
     // These are the numbers of indeterminate adds by absolute value.
     const steps = new Map<number, number>();
     let adds = 0;
-    let lower = initial;
-    let upper = initial;
+    this.decimals = describeSums(calls, initial);
+    let lower = toUnits(initial, this.decimals);
+    let upper = lower;
     calls.forEach((call) => {
       if (call.invoke.f !== 'add') return;
       adds++;
       if (isFailed(call)) return;
-      const delta = call.invoke.value as number;
+      const delta = toUnits(call.invoke.value as number, this.decimals);
       if (isOk(call) || delta < 0) lower += delta;
       if (isOk(call) || delta > 0) upper += delta;
       if (!isOk(call)) steps.set(Math.abs(delta), (steps.get(Math.abs(delta)) ?? 0) + 1);
     });
     [this.adds, this.lower, this.upper] = [adds, lower, upper];
-    if (upper - lower > RANGE_MAX) return;
+    if (upper - lower > RANGE_MAX || this.decimals.scale === undefined) return;
     // `lower` assumes that the negative indeterminate adds took effect and the positive ones did not. Reversing that
     // assumption for any one of them raises the sum by its absolute value. Equal adds are taken in batches of 1, 2, 4
     // and so on, which combine to every count.
@@ -151,14 +162,22 @@ class PossibleSums {
   }
 
   has(value: unknown): boolean {
-    if (!Number.isSafeInteger(value)) return false;
-    const bit = (value as number) - this.lower;
-    if (bit < 0 || (value as number) > this.upper) return false;
+    if (typeof value !== 'number') return false;
+    const units = toUnits(value, this.decimals);
+    const bit = units - this.lower;
+    if (!Number.isSafeInteger(units) || bit < 0 || units > this.upper) return false;
     return this.#bits === undefined || ((this.#bits >> BigInt(bit)) & 1n) === 1n;
   }
 
+  get range(): { readonly lower: number; readonly upper: number } {
+    const { scale = 1 } = this.decimals;
+    return { lower: this.lower / scale, upper: this.upper / scale };
+  }
+
   get description(): string {
-    if (this.lower === this.upper) return `sum to ${this.lower}`;
-    return `allow only certain sums from ${this.lower} to ${this.upper}`;
+    const { lower, upper } = this.range;
+    return lower === upper
+      ? `sum to ${lower}`
+      : `allow only certain sums from ${lower} to ${upper}`;
   }
 }

@@ -139,7 +139,10 @@ describe('total-queue', () => {
     const one = `${IN}\n1 invoke dequeue\n1 ok dequeue 1`;
     expect(check('total-queue', one).valid).toBe(true);
     const empty = '1 invoke dequeue\n1 ok dequeue null';
-    expect(found('total-queue', `${one}\n${empty}`)).toEqual([['lost', [2, 6]]]);
+    expect(check('total-queue', `${one}\n${empty}`)).toMatchObject({ reason: 'ambiguous' });
+    expect(check('total-queue', `${one}\n${empty}`, { lastReadsFinal: true })).toMatchObject({
+      anomalies: [{ type: 'lost', operations: [2, 6] }],
+    });
     const maybe = '2 invoke dequeue\n2 info dequeue';
     expect(metrics('total-queue', `${one}\n${maybe}\n${empty}`)).toMatchObject({ maybeTaken: 1 });
     expect(found('total-queue', `${IN}\n1 invoke drain\n1 ok drain [2]`)).toEqual([

@@ -1,4 +1,5 @@
 /** Decides which reads of a set can show a loss. */
+import { clientOf } from '../../history/event.ts';
 import type { Value } from '../../base/operation.ts';
 import { itemsOf } from '../../history/written.ts';
 import { type Call, describeInvocation, isOk } from '../calls.ts';
@@ -26,15 +27,10 @@ export interface DecidingReads extends Pick<LossRule, 'ambiguous' | 'caveat'> {
   readonly confirming: readonly Call[];
 }
 
-/**
- * A set may lag even if no read shows it, because the history may end before the first stale read catches up. Only a system
- * that promises linearizability needs no time to converge, so its runs neither pause nor mark their final reads.
- */
 export function observeStaleness(calls: Calls): Staleness {
   let lagNs: number | undefined;
   const measure = (set: SetHistory): number => measureLag(set, listLastReads(observe(set))) ?? 0;
   return {
-    mayBeStale: () => calls.header.checks?.includes('linearizable') !== true,
     longestLagNs: () =>
       (lagNs ??= Array.from(readSets(calls), measure).reduce((a, b) => Math.max(a, b))),
   };
@@ -65,16 +61,16 @@ export function findDecidingReads(
     finals,
     ambiguous: rule.ambiguous.filter(isOk),
     confirming: canConfirm ? set.reads.slice(-rule.confirmingReads) : [],
-    caveat: staleness.mayBeStale() ? rule.caveat : '',
+    caveat: rule.caveat,
   };
 }
 
 /** Returns the last successful final read of each client. A client whose process crashes continues as a new process. */
 function listLastByClient({ calls, reads }: SetHistory, { isFinal }: LossRule): Call[] {
-  const byProcess = Map.groupBy(calls, ({ invoke }) => invoke.process);
-  const getCalls = ({ invoke }: Call): Call[] => byProcess.get(invoke.process) as Call[];
+  const byProcess = Map.groupBy(calls, ({ invoke }) => clientOf(invoke));
+  const getCalls = ({ invoke }: Call): Call[] => byProcess.get(clientOf(invoke)) as Call[];
   const last = [
-    ...new Map(reads.filter(isFinal).map((each) => [each.invoke.process, each])).values(),
+    ...new Map(reads.filter(isFinal).map((each) => [clientOf(each.invoke), each])).values(),
   ];
   const newest = last.reduce((rank, read) => Math.max(rank, (getCalls(read)[0] as Call).call), -1);
   const hasSuccessor = (read: Call): boolean => {

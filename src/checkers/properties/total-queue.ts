@@ -227,5 +227,5 @@ function observeStaleness({ header, all }: Calls): Staleness {
   const measure = (calls: readonly Call[]) => new QueueTotals(calls, header).measureLag() ?? [];
   const listLags = (): number[] =>
     (lags ??= [...groupByKey(all).values()].flatMap(measure).sort((a, b) => b - a));
-  return { mayBeStale: () => listLags().length > 0, longestLagNs: () => listLags()[0] ?? 0 };
+  return { longestLagNs: () => listLags()[0] ?? 0 };
 }

@@ -6,6 +6,7 @@
  * Watchers must agree: each one's values are a prefix of the longest log, and equal revisions mean equal logs. That log
  * must in turn match the writes (`watch-log-writes.ts`).
  */
+import { clientOf } from '../../history/event.ts';
 import { given } from '../../base/given.ts';
 import type { Value } from '../../base/operation.ts';
 import { itemsOf } from '../../history/written.ts';
@@ -47,14 +48,14 @@ export const watchLog: Property = {
   rawValues: true,
 
   // An unreadable result leaves a gap in the log of its watcher only, so each process is treated as a separate key.
-  keysOf: ({ invoke }) => [invoke.process],
+  keysOf: ({ invoke }) => [clientOf(invoke)],
 
   findUnreadable: ({ all }) =>
     listUnreadable(all, (call) => {
       if (call.invoke.f === 'write') return undefined;
       if (!isWatch(call)) return unreadableWrite(call, 'is neither a write nor a watch');
       if (!isOk(call) || parseResult(call) !== undefined) return undefined;
-      return unreadableWrite(call, 'did not return a revision and a log', [call.invoke.process]);
+      return unreadableWrite(call, 'did not return a revision and a log', [clientOf(call.invoke)]);
     }),
 
   check(calls) {
@@ -67,7 +68,7 @@ export const watchLog: Property = {
     forEachCall(all, (call) => {
       if (call.invoke.f === 'write') index.add(call);
       else recordWatch(byProcess, call);
-      if (call.invoke.f === 'final-watch') finals.add(call.invoke.process);
+      if (call.invoke.f === 'final-watch') finals.add(clientOf(call.invoke));
       if (wentBackwards(call)) findings.add('disordered-event', call, () => backwardsAnomaly(call));
     });
     const watchers = [...byProcess.values()].sort((a, b) => b.length - a.length);
@@ -151,7 +152,7 @@ function fieldOf(map: Value | undefined, name: string): Value | undefined {
 function recordWatch(watchers: Map<Id, Watcher>, call: Call): void {
   const result = parseResult(call);
   if (result === undefined) return;
-  const watcher = watchers.getOrInsertComputed(call.invoke.process, (): Watcher => ({
+  const watcher = watchers.getOrInsertComputed(clientOf(call.invoke), (): Watcher => ({
     deliveries: [],
     length: 0,
     last: call,
@@ -241,7 +242,7 @@ function receivedBy(calls: Calls, { invoke: { process } }: Call): Id[] {
   return logsByProcess(calls).getOrInsertComputed(process, () => {
     const received: Id[] = [];
     forEachCall(calls.all, (call) => {
-      if (call.invoke.process !== process) return;
+      if (clientOf(call.invoke) !== process) return;
       for (const value of parseResult(call)?.log ?? []) received.push(valueId(value));
     });
     return received;
@@ -254,7 +255,7 @@ function verifyDisagreement({ calls, anomaly, first, last }: Evidence): string |
   if (expected === undefined || expected === found) return 'the watchers agree';
   const [ahead = 0, behind = -1] = [first, last].map(({ invoke: { process } }) => {
     const final = calls.all.findLast(
-      (call) => call.invoke.process === process && parseResult(call) !== undefined,
+      (call) => clientOf(call.invoke) === process && parseResult(call) !== undefined,
     );
     return final && parseResult(final)?.revision;
   });

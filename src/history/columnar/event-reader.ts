@@ -9,6 +9,7 @@ import { clampedTimesNote } from '../event-clock.ts';
 import { isValue } from '../event-values.ts';
 import { mayHoldValue, significantFields } from '../conventions/field-roles.ts';
 import { isMicros } from '../conventions/value-forms.ts';
+import { readHeaderEvent } from '../formats/exported-header.ts';
 import { isSample, nemesisEvent } from '../nemesis-records.ts';
 import { timedOutNote } from '../timed-out.ts';
 import { AnnotationSample } from './annotation-sample.ts';
@@ -66,6 +67,7 @@ export abstract class EventReader {
   #eventsUntilLearning = 0;
   #lastIndex = -1;
   #lastTime = 0;
+  #completedBy: number | string | undefined;
   #clampedTimes = 0;
   #timeouts = 0;
 
@@ -202,6 +204,7 @@ export abstract class EventReader {
    * reader.
    */
   protected take(event: ScannedEvent, from: number): boolean {
+    if (event.index === -1) this.#observeTie(event);
     if (!this.#advanceClock(event.index, event.time)) return false;
     const { txns, builder } = this;
     if (event.timedOut && event.type === FAIL && builder.header === undefined) {
@@ -214,6 +217,14 @@ export abstract class EventReader {
     if ((needsOperationName && builder.words[event.f] !== 'txn') || event.key >= 0) return false;
     if (event.value !== NONE && event.value !== NIL) return false;
     return txns.add(event, this.#lastIndex);
+  }
+
+  /** The order of the lines is in doubt if one client completes an operation in the tick in which another then invokes one. */
+  #observeTie({ time, type, process }: ScannedEvent): void {
+    if (time !== this.#lastTime) this.#completedBy = undefined;
+    if (Number.isNaN(time) || this.builder.header !== undefined) return;
+    if (type !== INVOKE) this.#completedBy ??= process;
+    else if ((this.#completedBy ?? process) !== process) this.builder.mayBeMisread = true;
   }
 
   /** Parses the event that was just scanned from offset `from` into a record. */
@@ -255,6 +266,7 @@ export abstract class EventReader {
 
   /** Records a nemesis event or a sample of a replica's final state. Returns false if the record is malformed. */
   #consumeNonClient(json: Record<string, unknown>): boolean {
+    if (readHeaderEvent(json) !== undefined) return false;
     const indexAndTime = readIndexAndTime(json, this.builder.external, this.builder.longTimes);
     if (indexAndTime === undefined || !this.#advanceClock(...indexAndTime) || isSample(json))
       return false;

@@ -138,7 +138,7 @@ export function toScannedEvent(
   const indexAndTime = readIndexAndTime(record, history.external, idAssigner.longTimes);
   if (indexAndTime === undefined || 'untimedClient' in record || 'mismatch' in record)
     return undefined;
-  if (f === 'txn' && 'unknownClient' in record) return undefined;
+  if ('tiedClient' in record || (f === 'txn' && 'unknownClient' in record)) return undefined;
   const event = emptyEvent();
   [event.index, event.time] = indexAndTime;
   const ends = idAssigner.longTimes.read(record['ends']);

@@ -45,6 +45,8 @@ export interface Txns {
    * imply process order, so a real-time model must enforce both.
    */
   readonly untimed?: boolean;
+  /** Set if transactions of one `lane` overlap within a clock tick, so that real-time order does not imply process order either. */
+  readonly hasTies?: boolean;
   /** Set if the client of some transaction is unknown. Such a transaction has a `lane` of its own. */
   readonly hasUnknownClients?: boolean;
   /** The event indices of each invocation and completion, or −1 if there is none. */

@@ -41,7 +41,7 @@ export const AS_VERSION = ' (version)';
 const CONDITION =
   /(?:\b|_)(?:[nx]x|excl|(?:create|insert|update).?(?:only|new)|no.?(?:overwrite|clobber)|(?:only|put|set)?(?:if|not|must).?(?:not.?)?(?:exists?|absent|present|missing))\b(?!\??=(?:false|0|no|null|undefined|)$)|\b(?:overwrite|replace|upsert|prev.?exists?)\??=false/i;
 const EVENT_FIELD =
-  /^(?:type|f|key|value(?:\..*)?|res(?:ult|ponse)?|ret(?:urned)?|output|time|index|mismatch|final\??|un(?:timed|known)Client|txn|ends|fields|)$/;
+  /^(?:type|f|key|value(?:\..*)?|res(?:ult|ponse)?|ret(?:urned)?|output|time|index|mismatch|final\??|(?:untimed|unknown|tied)Client|txn|ends|fields|)$/;
 
 const CLOCK = /(?:\bts|\bidx|time|timestamp|index|txn?.?id|ed.?at)$/i;
 

@@ -6,8 +6,15 @@ export type Json = Record<string, unknown>;
 /** How to order an operation that starts at the time at which another ends. */
 export type Ties = 'overlap' | 'sequential';
 
-/** Returns the order of ties, given the orders that are plausible for the file. */
-export type ChooseTies = (plausible: readonly Ties[]) => Ties;
+/**
+ * A question on operations with equal times, with the answers that are plausible for the file. `tick-order` asks whether
+ * a client's rows within one clock tick are in the order in which it ran them.
+ */
+export type TieQuestion =
+  | { readonly id: 'ties'; readonly answers: readonly Ties[] }
+  | { readonly id: 'tick-order'; readonly answers: readonly ('rows' | 'any')[] };
+
+export type ChooseTies = (question: TieQuestion) => string;
 
 /** Relates the times of a history's events to those in its file. */
 export interface FileClock {

@@ -1,36 +1,50 @@
 /**
  * Serializes histories as hermes JSON Lines, Jepsen EDN (one map per line) or elle-cli JSON (one array). Keys become
- * `[key value]` tuples in formats without a key field. Final replica samples are written as nemesis events, which other
- * tools ignore.
+ * `[key value]` tuples in formats without a key field. The header and the final replica samples are written as nemesis
+ * events, which other tools ignore.
  */
 import type { Value } from '../../base/operation.ts';
 import type { FinalSample, History, HistoryEvent, NemesisEvent, ObserverEvent } from '../event.ts';
+import { toHeaderEvent } from './exported-header.ts';
 import { edn, fromJson, keyword } from './write-edn.ts';
 
 export const FORMATS = ['jsonl', 'edn', 'elle'] as const;
 export type OutputFormat = (typeof FORMATS)[number];
 
-/** Yields the serialized history in chunks. */
-export function* serializeHistory(source: History, format: OutputFormat): Iterable<string> {
+/** Yields the serialized history in chunks. By default, only JSON Lines have a header. */
+export function* serializeHistory(
+  source: History,
+  format: OutputFormat,
+  hasHeader = format === 'jsonl',
+): Iterable<string> {
   const history = format === 'jsonl' ? source : withTransactions(source);
   const { header, events, nemesis, final = [], observer = [] } = history;
   const nonClientEvents = mergeByIndex(nemesis, final.map(toNemesisEvent));
   const hasKeys = events.some((event) => event.key !== undefined);
+  const headerEvent = toHeaderEvent(header, hasKeys);
   switch (format) {
-    case 'jsonl':
-      yield `${JSON.stringify(header)}\n`;
+    case 'jsonl': {
+      if (hasHeader) yield `${JSON.stringify(header)}\n`;
+      // Without a header, the first event ends with a tab, which readers ignore, so that `checkOutput` recognizes the file.
+      let end = hasHeader ? '\n' : '\t\n';
       for (const event of mergeByIndex(
         mergeByIndex(events, observer),
         mergeByIndex(nemesis, final),
-      ))
-        yield `${JSON.stringify(event)}\n`;
+      )) {
+        yield `${JSON.stringify(event)}${end}`;
+        end = '\n';
+      }
       return;
+    }
     case 'edn':
+      if (hasHeader)
+        yield `${edn({ ...(withKeywords(headerEvent) as object), f: keyword(headerEvent.f) })}\n`;
       for (const event of mergeByIndex(events, nonClientEvents))
         yield `${ednLine(event, hasKeys)}\n`;
       return;
     case 'elle': {
-      let first = true;
+      let first = !hasHeader;
+      if (hasHeader) yield `[\n${JSON.stringify(headerEvent)}`;
       for (const event of mergeByIndex(events, nonClientEvents)) {
         yield `${first ? '[' : ','}\n${JSON.stringify(isNemesisEvent(event) ? event : exportFields(event, hasKeys))}`;
         first = false;
@@ -94,8 +108,8 @@ function isNemesisEvent(event: HistoryEvent | NemesisEvent): event is NemesisEve
  * transactions, whose micro-operations name their own keys.
  */
 function exportFields(event: HistoryEvent, hasKeys: boolean) {
-  const { index, type, process, f, key = null, value, time, node, final } = event;
-  const { result, observed, mismatch, error, untimedClient, unknownClient } = event;
+  const { index, type, process, f, key = null, value, time, node, final, current } = event;
+  const { result, observed, mismatch, error, untimedClient, tiedClient, unknownClient } = event;
   const exportedValue: Value = hasKeys && f !== 'txn' ? [key, value] : value;
   return {
     process,
@@ -108,8 +122,11 @@ function exportFields(event: HistoryEvent, hasKeys: boolean) {
     error,
     node,
     untimedClient,
+    tiedClient,
     unknownClient: f === 'txn' ? unknownClient : undefined,
     'final?': final,
+    current,
+    'rebalance-log': Reflect.get(event, 'rebalance-log') as Value | undefined,
     time,
     index,
   };

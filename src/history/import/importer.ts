@@ -28,6 +28,7 @@ export {
   rejectUnjoinable,
   shareClients,
 } from './join-histories.ts';
+export { chooseLineOrder } from './merged-logs.ts';
 export { type Order, OutOfOrder } from './rows/reorder.ts';
 export { type ColumnMap, parseColumnMap } from './rows/fields.ts';
 export type { ChooseTies, Ordering };

@@ -1,9 +1,9 @@
 /** Merges the histories that the clients of one run have recorded in separate files. */
 import { UserError } from '../../base/user-error.ts';
-import type { HistoryEvent } from '../event.ts';
+import { clientOf, type HistoryEvent } from '../event.ts';
 import type { ChooseTies } from '../formats/record-sink.ts';
 import type { ReadHistory } from '../history-parser.ts';
-import { type Row, pairByTime } from './rows/order-by-time.ts';
+import { type Operation, type Row, pairByTime } from './rows/order-by-time.ts';
 import { inTimeOrder } from './rows/reorder.ts';
 import type { TxnStep } from './rows/row-record.ts';
 import { parseTimestamp, unitInNanoseconds } from './rows/timestamps.ts';
@@ -18,15 +18,18 @@ const UNIX_TIME_MIN_NS = 10n ** 18n;
 const DAY_NS = 86_400n * 10n ** 9n;
 
 /** Merges the events by time, and modifies them in place. Throws a `UserError` if nothing orders the files. */
-export function joinHistories(parts: readonly Part[], chooseTies?: ChooseTies): ReadHistory {
+export function joinHistories(files: readonly Part[], chooseTies?: ChooseTies): ReadHistory {
+  // The order of the arguments must not even decide where a search reaches its limit.
+  const parts = files.toSorted((a, b) => (a.name < b.name ? -1 : 1));
   alignClocks(parts);
   if (shareClients(parts)) parts.forEach(qualifyClients);
   const notes = parts.flatMap((part) => part.notes);
-  const rows = parts.flatMap(({ history }) => history.events).map(toRow);
-  const operations = pairByTime(rows) ?? rejectJoin("a client's operations overlap");
   const sink = { chooseTies, note: (note: string) => notes.push(note) };
-  const merged = [...inTimeOrder(operations, sink, { isInProcessOrder: true })];
-  const events = merged.map(({ record }, index) => ({ ...record, index }) as HistoryEvent);
+  const events =
+    mergeByTime(
+      parts.flatMap(({ history }) => history.events),
+      sink,
+    ) ?? rejectJoin("a client's operations overlap");
   const nemesis = parts.flatMap(({ history }) => history.nemesis).sort((a, b) => a.time - b.time);
   const final = parts.flatMap(({ history }) => history.final ?? []);
   return {
@@ -38,6 +41,18 @@ export function joinHistories(parts: readonly Part[], chooseTies?: ChooseTies): 
     annotations: new Set(parts.flatMap(({ annotations = [] }) => [...annotations])),
     notes,
   };
+}
+
+/** Orders and numbers events by their times alone, except for those of one client. Returns undefined if they form no operations. */
+export function mergeByTime(
+  events: readonly HistoryEvent[],
+  sink: Parameters<typeof inTimeOrder>[1],
+): HistoryEvent[] | undefined {
+  const operations = pairByTime(events.map(toRow));
+  if (operations === undefined) return undefined;
+  operations.forEach(leaveLane);
+  const merged = [...inTimeOrder(operations, sink, { isInProcessOrder: true })];
+  return merged.map(({ record }, index) => ({ ...record, index }) as HistoryEvent);
 }
 
 /** Returns whether some file begins before an earlier one ends. Modifies the times of the events. */
@@ -52,7 +67,12 @@ export function overlapInTime(parts: readonly Part[]): boolean {
 
 export function shareClients(parts: readonly ReadHistory[]): boolean {
   const clients = parts.flatMap(({ history }) => [
-    ...new Set(history.events.filter(({ type }) => type === 'invoke').map(clientOf)),
+    ...new Set(
+      history.events
+        .filter(({ type }) => type === 'invoke')
+        .map(clientOf)
+        .map(String),
+    ),
   ]);
   return new Set(clients).size < clients.length;
 }
@@ -146,13 +166,21 @@ function setTimes({ history }: Part, convert: (time: number) => number): void {
   events.forEach((event, i) => Object.assign(event, { time: times[i] }));
 }
 
+/** Returns an operation to its client, whose ties are ordered again together with those of the other files. */
+function leaveLane({ invoke, end = {} }: Operation): void {
+  invoke['process'] = end['process'] = invoke['tiedClient'] ?? invoke['process'];
+  delete invoke['tiedClient'];
+  delete end['tiedClient'];
+}
+
 function qualifyClients({ name, history }: Part): void {
   for (const event of history.events) {
-    const { process, untimedClient, txn } = event as HistoryEvent & { txn?: TxnStep };
+    const { process, untimedClient, tiedClient, txn } = event as HistoryEvent & { txn?: TxnStep };
     Object.assign(
       event,
       { process: `${name}:${process}` },
       untimedClient !== undefined && { untimedClient: `${name}:${untimedClient}` },
+      tiedClient !== undefined && { tiedClient: `${name}:${tiedClient}` },
       txn?.name !== undefined && { txn: { ...txn, name: `${name}:${txn.name}` } },
     );
   }
@@ -160,10 +188,6 @@ function qualifyClients({ name, history }: Part): void {
 
 function toRow(event: HistoryEvent, line: number): Row {
   return { record: { ...event }, at: parseTimestamp(event.time), run: null, text: '', line };
-}
-
-function clientOf({ process, untimedClient }: HistoryEvent): string {
-  return String(untimedClient ?? process);
 }
 
 function rejectJoin(reason: string): never {

@@ -5,6 +5,7 @@
 import { prepareHistory } from '../../checkers/analyze/prepare-history.ts';
 import { Reading } from '../../checkers/analyze/reading.ts';
 import type { FileReport } from '../../checkers/analyze/check-argument.ts';
+import { orderClient } from '../../history/order-client.ts';
 import type { ReportInput } from './report-input.ts';
 
 /**
@@ -18,12 +19,13 @@ export async function loadReportHistory(
   { job, checked }: Pick<FileReport, 'job' | 'checked'>,
   bytes: number,
 ): Promise<Pick<ReportInput, 'history' | 'checkSettings' | 'evidenceOnly'>> {
-  const { verdict, answers, shown } = checked;
+  const { verdict, answers, orderedClient, shown } = checked;
   if (verdict.operations > LIMITS.operations || bytes > LIMITS.bytes)
     return { history: shown, evidenceOnly: true };
   const { history, checkSettings } = await prepareHistory(
     job,
     new Reading(job.assumptions, answers),
   );
-  return { history, checkSettings };
+  const ordered = orderedClient === undefined ? history : orderClient(history, orderedClient);
+  return { history: ordered, checkSettings };
 }

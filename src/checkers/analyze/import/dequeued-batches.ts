@@ -69,9 +69,15 @@ function splitBatches(
       process: i === 0 ? invoke.process : `${invoke.process}#${i + 1}`,
       value,
     }));
+    // The dequeues of a batch have no order among themselves, so only the first keeps its place in the client's order.
+    const { tiedClient: _, ...concurrent } = invoke;
     replacements.set(
       invoke,
-      dequeues.map(({ process }) => ({ ...invoke, process, value: null })),
+      dequeues.map(({ process }, i) => ({
+        ...(i === 0 ? invoke : concurrent),
+        process,
+        value: null,
+      })),
     );
     replacements.set(
       end,

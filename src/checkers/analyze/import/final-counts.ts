@@ -1,5 +1,5 @@
 /** Asks whether a counter ends with final reads, if its history has a form that cannot mark them. */
-import type { History, HistoryEvent } from '../../../history/event.ts';
+import { clientOf, type History, type HistoryEvent } from '../../../history/event.ts';
 import { surveyEvents } from '../../../history/survey.ts';
 import { requestedCheckers } from '../../check-names.ts';
 import type { CheckJob } from '../check-types.ts';
@@ -50,7 +50,7 @@ function findLastReads(
   const lastAdd = events.findLastIndex(({ f }) => f === 'add');
   const reads = events.slice(lastAdd + 1);
   const invocations = reads.filter(({ type }) => type === 'invoke');
-  const ofEachClient = [...new Map(invocations.map((each) => [each.process, each])).values()];
+  const ofEachClient = [...new Map(invocations.map((each) => [clientOf(each), each])).values()];
   const lastRead = reads.findLastIndex(({ type }) => type === 'invoke');
   const concurrent = new Set(reads.slice(lastRead).map(({ process }) => process));
   const middleNs = ((events[lastAdd]?.time ?? 0) + (reads[lastRead]?.time ?? 0)) / 2;

@@ -47,6 +47,8 @@ export function importForCheck(read: ReadHistory, job: CheckJob, reading: Readin
   const { names } = surveyEvents(operations.history.events);
   const { model, request } = selectCheck(operations, job, reading);
   let history = forModel(operations.history, model);
+  if (read.isTextForm === true && names.has('subscribe'))
+    history = { ...history, header: { ...history.header, omitsRebalances: true } };
   if (hasSets && !isLiteral)
     history = chooseSetOrder(history, reading, !isCheckNamed(job, history));
   const nilRead = request.nilRead ?? chooseNilRead(history, operations.nilRead, reading);

@@ -12,7 +12,7 @@ import { withoutNilPlaceholders } from './not-found.ts';
 
 export { completeResults } from './complete-results.ts';
 export { importForCheck } from './import-for-check.ts';
-export { type Conversion, importForConversion } from './import-for-conversion.ts';
+export { importForConversion } from './import-for-conversion.ts';
 export { hasStandardOperations } from './normalize-operations.ts';
 export { fitsLongFork } from './plausible-checks.ts';
 export { findReadsWithArguments } from './read-arguments.ts';

@@ -1,6 +1,6 @@
 /** Asks what kind of object a history from another tool tests, where its operations fit several. */
 import type { Value } from '../../../base/operation.ts';
-import type { History, HistoryEvent } from '../../../history/event.ts';
+import { clientOf, type History, type HistoryEvent } from '../../../history/event.ts';
 import { surveyEvents } from '../../../history/survey.ts';
 import { itemsOf } from '../../../history/written.ts';
 import { observesZero } from '../initial-values.ts';
@@ -42,8 +42,8 @@ export function chooseCheck(
   if (
     only('acquire', 'release') &&
     events.some(
-      ({ value, process }) =>
-        Array.isArray(value) || (typeof value === 'number' && value !== process && value !== 0),
+      ({ value, process, tiedClient = process }) =>
+        Array.isArray(value) || (typeof value === 'number' && value !== tiedClient && value !== 0),
     )
   )
     reading.gaps.push(
@@ -106,9 +106,9 @@ export function chooseZero(history: History, reading: Reading): { history: Histo
   return { history: { ...history, events: events.map(asNil) } };
 }
 
-/** Returns the client on whose behalf a lock operation runs, which is its process unless its value names one. */
-function holderOf({ value, process }: HistoryEvent): number | string {
-  return typeof value === 'string' ? value : process;
+/** Returns the client on whose behalf a lock operation runs, which is its own unless its value names one. */
+function holderOf(event: HistoryEvent): number | string {
+  return typeof event.value === 'string' ? event.value : clientOf(event);
 }
 
 function isReacquired(history: History): boolean {

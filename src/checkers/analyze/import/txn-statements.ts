@@ -5,7 +5,12 @@
 import type { Value } from '../../../base/operation.ts';
 import { given } from '../../../base/given.ts';
 import { UserError } from '../../../base/user-error.ts';
-import type { EventType, History, HistoryEvent } from '../../../history/event.ts';
+import {
+  clientOf,
+  type EventType,
+  type History,
+  type HistoryEvent,
+} from '../../../history/event.ts';
 import type { TxnStep } from '../../../history/import/rows/row-record.ts';
 import { MICRO_OPERATION_NAMES } from '../../../history/conventions/value-forms.ts';
 import { hasUntimedOrder } from '../../../history/conventions/untimed-order.ts';
@@ -52,17 +57,17 @@ export function withStatementsJoined(history: History, mayJoin: boolean): Step |
   return { history: { ...history, events: withFreeProcesses(events) }, note };
 }
 
-/** Returns the clients without invocation times that begin a transaction before their previous one has ended. */
+/** Returns the clients that begin a transaction before their previous one has ended. */
 function findInterleavedClients(
   txns: readonly (readonly Statement[])[],
 ): ReadonlySet<number | string> {
   const interleaved = new Set<number | string>();
   const lastStatement = new Map<number | string, number>();
   for (const statements of txns) {
-    const { untimedClient, index } = (statements[0] as Statement).invoke;
-    if (untimedClient === undefined) continue;
-    if (index < (lastStatement.get(untimedClient) ?? -1)) interleaved.add(untimedClient);
-    lastStatement.set(untimedClient, (statements.at(-1) as Statement).invoke.index);
+    const { invoke } = statements[0] as Statement;
+    const client = clientOf(invoke);
+    if (invoke.index < (lastStatement.get(client) ?? -1)) interleaved.add(client);
+    lastStatement.set(client, (statements.at(-1) as Statement).invoke.index);
   }
   return interleaved;
 }
@@ -141,7 +146,7 @@ function eventsOf(
     type === 'ok' ? accesses.filter((statement) => statement.end.type === 'ok') : accesses;
   if (includedAccesses.length === 0) return [];
   const toJoinedEvent = (
-    { index, time, process, untimedClient, unknownClient }: HistoryEvent,
+    { index, time, process, untimedClient, tiedClient, unknownClient }: HistoryEvent,
     eventType: EventType,
   ): JoinedEvent => {
     const value = includedAccesses.map((statement) => microOf(statement, eventType === 'ok'));
@@ -150,7 +155,8 @@ function eventsOf(
       untimedClient !== undefined && interleavedClients.has(untimedClient)
         ? ({ untimedClient: process, unknownClient: true } as const)
         : given({ untimedClient, unknownClient });
-    return { steps: statements, event: { ...event, ...client } };
+    const isTied = tiedClient !== undefined && !interleavedClients.has(tiedClient);
+    return { steps: statements, event: { ...event, ...client, ...(isTied && { tiedClient }) } };
   };
   const events = statements
     .flatMap(({ invoke, end }) => (end.index === invoke.index ? [invoke] : [invoke, end]))

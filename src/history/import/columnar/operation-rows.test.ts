@@ -21,10 +21,11 @@ interface Row {
 
 /**
  * Generates rows for short-lived keys. Clients have up to two open operations, some never complete, and many share a
- * timestamp.
+ * timestamp. The first rows show that no client is sequential, whose ties would need the general reader.
  */
 function rows(r: Random, n: number, ticks: number): Row[] {
   return Array.from({ length: n }, (_, i) => {
+    if (i < 24) return { text: `${i % 12},write,0,${i},1,5\n`, begin: 1, end: 5 };
     const begin = 10 + Math.floor((i * ticks) / n);
     const lasts = r.below(50) === 0 ? 40 : r.below(4);
     const isLost = r.below(40) === 0;

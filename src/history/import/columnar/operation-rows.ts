@@ -3,9 +3,8 @@
  * their events is known. They are usually almost sorted by start time, in which case the events that precede all future
  * rows are emitted early and only the open operations stay in the buffer.
  */
-import { plural } from '../../../base/format.ts';
 import { IntList } from '../../../base/int-list.ts';
-import { orderByTime } from '../rows/order-by-time.ts';
+import { type EventOrder, orderByTime, overlapNotes } from '../rows/order-by-time.ts';
 import { TieCounter } from '../rows/tied-times.ts';
 import { isRead } from '../../conventions/vocabulary.ts';
 import { INVOKE, NO_END, type ScannedEvent, emptyEvent } from '../../columnar/scanned.ts';
@@ -48,7 +47,10 @@ export class OperationRows {
   readonly #idleProcesses: number[] = [];
   #clients = 0;
   readonly #event = emptyEvent();
-  readonly #notes: string[] = [];
+  #overlapping = 0;
+  /** The processes with concurrent operations, and the others whose ties have been ordered. */
+  readonly #concurrent = new Set<number | string>();
+  readonly #ordered = new Set<number | string>();
   readonly #ties = new TieCounter();
   #n = 0;
   readonly #minCapacity: number;
@@ -121,7 +123,7 @@ export class OperationRows {
    */
   finish(): readonly string[] | undefined {
     if (!this.#hasEndTime || !this.#emitUntil(Infinity)) return undefined;
-    return this.#ties.plausible.length === 1 ? mergeNotes(this.#notes) : undefined;
+    return this.#ties.plausible.length === 1 ? overlapNotes(this.#overlapping) : undefined;
   }
 
   /**
@@ -157,8 +159,11 @@ export class OperationRows {
       process[i] = (begins[i] as number) >= until ? nextSpareProcess++ : processId;
       assignedLanes[i] = fields[STRIDE * i + LANE] as number;
     }
-    const { events, lanes, notes } = orderByTime({ begins, ends, process, lanes: assignedLanes });
-    this.#notes.push(...notes);
+    const concurrent = this.#names.flatMap((name, id) => (this.#concurrent.has(name) ? id : []));
+    const order = orderByTime({ begins, ends, process, lanes: assignedLanes, concurrent });
+    const { events, lanes, ties } = order;
+    if (this.#needsClientOrder(ties)) return false;
+    this.#overlapping += order.overlapping;
     this.#ties.add({ begins, ends }, events);
     // 64-bit times are relative to the first row, so earlier rows can have negative times.
     this.#timeOrigin ??= Math.min(0, begins[(events[0] as number) >> 1] as number);
@@ -173,6 +178,15 @@ export class OperationRows {
       if (!this.#emit(STRIDE * i, isEnd, time, isReadByName)) return false;
     }
     return true;
+  }
+
+  /** Returns whether the order of some client is in doubt, or more than the order of the events can express. */
+  #needsClientOrder({ tied, equalStarts, concurrent, unordered }: EventOrder['ties']): boolean {
+    const nameOf = (id: number): number | string => this.#names[id] as number | string;
+    for (const id of concurrent) this.#concurrent.add(nameOf(id));
+    for (const id of tied.difference(concurrent)) this.#ordered.add(nameOf(id));
+    const wasMisjudged = !this.#ordered.isDisjointFrom(this.#concurrent);
+    return wasMisjudged || unordered.size > 0 || !equalStarts.isSubsetOf(concurrent);
   }
 
   /** Emits the invocation or completion of the operation at offset `at`. */
@@ -219,16 +233,6 @@ export class OperationRows {
   #idOf(process: number | string): number {
     return this.#processes.getOrInsertComputed(process, () => this.#processes.size);
   }
-}
-
-/** Merges notes of the form "N operations …" that differ only in N by adding up their counts. */
-function mergeNotes(notes: readonly string[]): string[] {
-  const counts = new Map<string, number>();
-  for (const note of notes) {
-    const [, n = '', description = ''] = /^([\d,]+) operations? (.*)$/.exec(note) ?? [];
-    counts.set(description, (counts.get(description) ?? 0) + Number(n.replaceAll(',', '')));
-  }
-  return [...counts].map(([description, n]) => `${plural(n, 'operation')} ${description}`);
 }
 
 function growColumn(column: Float64Array<ArrayBuffer>): Float64Array<ArrayBuffer> {

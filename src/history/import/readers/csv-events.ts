@@ -230,8 +230,8 @@ export class CsvEvents {
   }
 
   /**
-   * Parses a cell that starts with a digit. The cell stays a string if it is not a number, or if it has a long fraction
-   * that a double would round.
+   * Parses a cell that starts with a digit. The cell stays a string if it is not a number, or is a time with a long fraction,
+   * which a double would round.
    */
   #number(cell: string, allowsLocale: boolean, isTime: boolean, row: string): unknown {
     const normalized =
@@ -247,9 +247,10 @@ export class CsvEvents {
         this.#line,
       );
     }
-    return /^[-+]?(0|[1-9]\d*)(\.\d{1,6})?$/.test(normalized)
-      ? exactNumber(normalized)
-      : normalized;
+    const pattern = isTime
+      ? /^[-+]?(0|[1-9]\d*)(\.\d{1,6})?$/
+      : /^[-+]?(0|[1-9]\d*)(\.\d+(e-\d+)?)?$/i;
+    return pattern.test(normalized) ? exactNumber(normalized) : normalized;
   }
 }
 

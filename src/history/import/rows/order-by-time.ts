@@ -2,11 +2,15 @@
  * Converts operations with start and end times to an ordered sequence of events.
  *
  * Events within one clock tick have no known order, so invocations are placed first. The operations then overlap, which
- * constrains their order the least. A process can have only one open operation, so a process whose operations overlap,
- * or cannot be ordered by the clock, is split into several virtual processes, called lanes. `tied-times.ts` says when
- * completions are placed first instead.
+ * constrains their order the least. However, a sequential client completes each operation before it invokes the next. If
+ * only one client does so in a tick, its events go between the other invocations and completions. No sequence of events
+ * can express that for several clients, so their operations overlap, and `tiedClient` records their order instead.
+ *
+ * A process can have only one open operation, so overlapping operations go to virtual processes, called lanes.
+ * `tied-times.ts` says when completions are placed first.
  */
 import { plural } from '../../../base/format.ts';
+import { minusOnes } from '../../../base/int-list.ts';
 import { type Timestamp, compareTimestamps } from './timestamps.ts';
 import type { Json } from '../../formats/record-sink.ts';
 
@@ -32,7 +36,7 @@ export interface Operation extends SourceLocation {
   readonly end: Json | undefined;
 }
 
-/** The start and end times of all operations, in file order. */
+/** The start and end times of all operations. Those of one process that start together are in the order in which they ran. */
 export interface OperationTimes {
   /** The start time of each operation, in any unit and from any origin. */
   readonly begins: Float64Array;
@@ -47,8 +51,8 @@ export interface OperationTimes {
   readonly lanes?: Int32Array;
   /** Whether an operation follows those that end when it starts, instead of overlapping them. */
   readonly isSequential?: boolean;
-  /** Whether each process's operations are listed in the order in which it performed them. A table's rows need not be. */
-  readonly isInProcessOrder?: boolean;
+  /** The processes that an earlier call has found to be concurrent. */
+  readonly concurrent?: Iterable<number>;
 }
 
 export interface EventOrder {
@@ -59,126 +63,149 @@ export interface EventOrder {
    * overlap.
    */
   readonly lanes: Int32Array;
-  readonly notes: readonly string[];
+  /** The number of operations that began while an operation of their process was open. */
+  readonly overlapping: number;
+  readonly ties: ClientTies;
 }
 
-/**
- * The sort order of events with equal times. Invocations come first and completions last, except that one process per
- * clock tick may complete an operation and invoke its next one in between, or several if their order is known.
- * `EARLY_END` applies to sequential ties.
- */
+/** The operations that begin in the tick in which the previous one of their process ends. */
+interface ClientTies {
+  /** For each such operation, the previous one, and otherwise −1. */
+  readonly previous: Int32Array;
+  /** The processes that have such operations, and those that start two operations in one tick. */
+  readonly tied: Set<number>;
+  readonly equalStarts: Set<number>;
+  /** The processes whose times show concurrent operations. Such a process is no sequential client, so its ties have no order. */
+  readonly concurrent: Set<number>;
+  /** The sequential clients whose order the events do not fully show. */
+  readonly unordered: Set<number>;
+}
+
+/** The sort order of events with equal times. `EARLY_END` applies to sequential ties, and `CHAINED` to those of one client. */
 const EARLY_END = -1;
 const BEGIN = 0;
-const PREVIOUS_END = 1;
-const NEXT_BEGIN = 2;
-const END = 3;
+const CHAINED = 1;
+const END = 2;
 
 export function orderByTime(times: OperationTimes): EventOrder {
-  const { begins, ends } = times;
+  const { begins, ends, isSequential = false } = times;
   const sorted = new Int32Array(begins.length);
   for (let i = 0; i < sorted.length; i++) sorted[i] = i;
   sortNearlySorted(sorted, (a, b) =>
     begins[a] === begins[b] ? a < b : (begins[a] as number) < (begins[b] as number),
   );
-  const { tickOrder, lanes, notes } = assignLanes(times, sorted);
-  const events = new Int32Array(2 * sorted.length);
+  const tickOrder = new Int8Array(2 * sorted.length).fill(BEGIN);
+  const allEvents = new Int32Array(2 * sorted.length);
   let n = 0;
   for (let at = 0; at < sorted.length; at++) {
     const i = sorted[at] as number;
-    events[n++] = 2 * i;
-    if (!Number.isNaN(ends[i])) events[n++] = 2 * i + 1;
+    tickOrder[2 * i + 1] = isSequential && ends[i] !== begins[i] ? EARLY_END : END;
+    allEvents[n++] = 2 * i;
+    if (!Number.isNaN(ends[i])) allEvents[n++] = 2 * i + 1;
   }
+  const ties = findTies(times, sorted, tickOrder);
+  if (ties.tied.size > 0) chainTies(times, sorted, ties, tickOrder);
+  const events = allEvents.subarray(0, n);
   const timeOf = (event: number): number =>
     ((event & 1) === 0 ? begins : ends)[event >> 1] as number;
-  const presentEvents = events.subarray(0, n);
-  sortNearlySorted(presentEvents, (a, b) => {
+  sortNearlySorted(events, (a, b) => {
     const timeA = timeOf(a);
     const timeB = timeOf(b);
     if (timeA !== timeB) return timeA < timeB;
-    return tickOrder[a] === tickOrder[b]
-      ? a < b
-      : (tickOrder[a] as number) < (tickOrder[b] as number);
+    if (tickOrder[a] !== tickOrder[b]) return (tickOrder[a] as number) < (tickOrder[b] as number);
+    const difference = (begins[a >> 1] as number) - (begins[b >> 1] as number);
+    return difference === 0 ? a < b : difference < 0;
   });
-  return { events: presentEvents, lanes, notes };
+  return { events, ties, ...assignLanes(times, events, ties) };
 }
 
-/**
- * Splits each process into virtual processes (lanes) whose operations do not overlap, and decides the order of events
- * that have equal times.
- */
-function assignLanes(
-  times: OperationTimes,
+function findTies(
+  { begins, ends, process, concurrent }: OperationTimes,
   sorted: Int32Array,
-): Omit<EventOrder, 'events'> & { tickOrder: Int8Array } {
-  const { begins, ends, process, lanes: assignedLanes } = times;
-  const { isSequential = false, isInProcessOrder = false } = times;
-  const tickOrder = new Int8Array(2 * sorted.length);
-  const lanes = new Int32Array(sorted.length);
-  /** The most recent operation in each virtual process (lane), indexed by process and then by lane. */
-  const lastByProcess: (number | undefined)[][] = [];
-  /**
-   * For each process, how many of its first virtual processes (lanes) can never be reused, because their last operation
-   * never completes.
-   */
-  const blockedLanes: number[] = [];
-  let overlappingCount = 0;
-  let tiedCount = 0;
-  /** The most recent time at which a process both completed one operation and invoked its next. */
-  let lastSameTickTime = Number.NaN;
-  let lastSameTickProcess: number | undefined;
-  const hasEnded = (i: number, time: number): boolean =>
-    (ends[i] as number) < time || (ends[i] === time && tickOrder[2 * i + 1] === EARLY_END);
+  tickOrder: Int8Array,
+): ClientTies {
+  const ties: ClientTies = {
+    previous: minusOnes(sorted.length),
+    tied: new Set(),
+    equalStarts: new Set(),
+    concurrent: new Set(concurrent),
+    unordered: new Set(),
+  };
+  /** The operation of each process that ends last so far. One that never ends precedes nothing. */
+  const lastByProcess: (number | undefined)[] = [];
+  const lastStarts: (number | undefined)[] = [];
   for (let at = 0; at < sorted.length; at++) {
     const i = sorted[at] as number;
-    const begin = begins[i] as number;
-    const processLanes = (lastByProcess[process[i] as number] ??= []);
-    const [first] = processLanes;
-    const assigned = assignedLanes?.[i] ?? -1;
-    let blocked = blockedLanes[process[i] as number] ?? 0;
-    while (
-      processLanes[blocked] !== undefined &&
-      Number.isNaN(ends[processLanes[blocked] as number])
-    )
-      blocked++;
-    blockedLanes[process[i] as number] = blocked;
-    let lane = assigned < 0 ? findIdleLane(processLanes, blocked, begin, hasEnded) : assigned;
-    tickOrder[2 * i] = BEGIN;
-    tickOrder[2 * i + 1] = isSequential && ends[i] !== begin ? EARLY_END : END;
-    if (assigned < 0 && lane !== 0 && first !== undefined) {
-      const mayContinue = isInProcessOrder && lastSameTickProcess === process[i];
-      if (ends[first] !== begin) overlappingCount++;
-      else if (lastSameTickTime === begin && !mayContinue) tiedCount++;
-      else {
-        lastSameTickTime = begin;
-        lastSameTickProcess = process[i];
-        lane = 0;
-        // Events with the same rank keep the order of their operations.
-        tickOrder[2 * i] = isInProcessOrder ? PREVIOUS_END : NEXT_BEGIN;
-        tickOrder[2 * first + 1] = PREVIOUS_END;
-      }
+    const id = process[i] as number;
+    const last = lastByProcess[id];
+    const lastEnd = last === undefined ? -Infinity : (ends[last] as number);
+    if ((ends[i] as number) >= lastEnd) lastByProcess[id] = i;
+    if (lastStarts[id] === begins[i]) ties.equalStarts.add(id);
+    lastStarts[id] = begins[i];
+    if (last === undefined || lastEnd < (begins[i] as number)) continue;
+    // An operation within the first tick of a longer one may have preceded it.
+    const mayPrecede = begins[last] === begins[i] && ends[i] === begins[i];
+    if (lastEnd > (begins[i] as number)) {
+      if (!mayPrecede && !Number.isNaN(ends[i])) ties.concurrent.add(id);
+    } else if (tickOrder[2 * last + 1] !== EARLY_END) {
+      ties.previous[i] = last;
+      ties.tied.add(id);
     }
-    if (lane === -1) lane = processLanes.length;
-    lanes[i] = lane;
-    processLanes[lane] = i;
   }
-  return { tickOrder, lanes, notes: orderingNotes(overlappingCount, tiedCount) };
+  return ties;
 }
 
-/**
- * Returns the first virtual process (lane), starting at `from`, that has no open operation at time `begin`. Returns −1
- * if all are busy.
- */
-function findIdleLane(
-  processLanes: readonly (number | undefined)[],
-  from: number,
-  begin: number,
-  hasEnded: (operation: number, time: number) => boolean,
-): number {
-  for (let lane = from; lane < processLanes.length; lane++) {
-    const last = processLanes[lane];
-    if (last === undefined || hasEnded(last, begin)) return lane;
+/** Orders the ties of each tick if they all belong to one sequential client, and otherwise records the clients. */
+function chainTies(
+  { begins, process }: OperationTimes,
+  sorted: Int32Array,
+  { previous, concurrent, unordered }: ClientTies,
+  tickOrder: Int8Array,
+): void {
+  const tied = sorted.filter((i) => previous[i] !== -1 && !concurrent.has(process[i] as number));
+  for (let from = 0, to = 0; from < tied.length; from = to) {
+    const first = tied[from] as number;
+    let isShared = false;
+    for (; to < tied.length && begins[tied[to] as number] === begins[first]; to++)
+      isShared ||= process[tied[to] as number] !== process[first];
+    for (let at = from; at < to; at++) {
+      const i = tied[at] as number;
+      if (isShared) unordered.add(process[i] as number);
+      else tickOrder[2 * i] = tickOrder[2 * (previous[i] as number) + 1] = CHAINED;
+    }
   }
-  return -1;
+}
+
+/** Puts each operation in the first lane of its process that has no open operation. */
+function assignLanes(
+  { ends, process, lanes: assignedLanes }: OperationTimes,
+  events: Int32Array,
+  { previous, concurrent }: ClientTies,
+): Pick<EventOrder, 'lanes' | 'overlapping'> {
+  const lanes = new Int32Array(process.length);
+  /** The open operation in each lane of each process, and the number of first lanes whose operations never end. */
+  const openByProcess: (number | undefined)[][] = [];
+  const blockedLanes: number[] = [];
+  let overlapping = 0;
+  for (let at = 0; at < events.length; at++) {
+    const i = (events[at] as number) >> 1;
+    const id = process[i] as number;
+    const open = (openByProcess[id] ??= []);
+    if (((events[at] as number) & 1) === 1) {
+      open[lanes[i] as number] = undefined;
+      continue;
+    }
+    let lane = assignedLanes?.[i] ?? -1;
+    if (lane === -1) {
+      lane = blockedLanes[id] ?? 0;
+      while (open[lane] !== undefined && Number.isNaN(ends[open[lane] as number])) lane++;
+      blockedLanes[id] = lane;
+      while (open[lane] !== undefined) lane++;
+      if (lane > 0 && (previous[i] === -1 || concurrent.has(id))) overlapping++;
+    }
+    open[(lanes[i] = lane)] = i;
+  }
+  return { lanes, overlapping };
 }
 
 /** Insertion sort is abandoned for a general sort once it has moved each element this many positions on average. */
@@ -200,17 +227,11 @@ function sortNearlySorted(items: Int32Array, isBefore: (a: number, b: number) =>
   }
 }
 
-function orderingNotes(overlappingCount: number, tiedCount: number): string[] {
-  const notes: string[] = [];
-  if (overlappingCount > 0)
-    notes.push(
-      `${plural(overlappingCount, 'operation')} began while another operation of the same process was open: assigned to separate clients`,
-    );
-  if (tiedCount > 0)
-    notes.push(
-      `${plural(tiedCount, 'operation')} began in the clock tick in which other operations ended: treated as concurrent; finer timestamps would order them`,
-    );
-  return notes;
+export function overlapNotes(overlapping: number): string[] {
+  if (overlapping === 0) return [];
+  return [
+    `${plural(overlapping, 'operation')} began while another operation of the same process was open: assigned to separate clients`,
+  ];
 }
 
 /**

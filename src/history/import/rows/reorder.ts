@@ -1,5 +1,12 @@
 /** Restores the order of events whose lines disagree with their indices or times. */
-import { type Operation, type Row, orderByTime, pairByTime } from './order-by-time.ts';
+import { inClientOrder } from './client-order.ts';
+import {
+  type Operation,
+  type Row,
+  orderByTime,
+  overlapNotes,
+  pairByTime,
+} from './order-by-time.ts';
 import type { ChooseTies, RecordSink } from '../../formats/record-sink.ts';
 import { TieCounter } from './tied-times.ts';
 import { type Timestamp, compareTimestamps, elapsedBetween } from './timestamps.ts';
@@ -31,22 +38,26 @@ export function reorder(
   const operations = times.length === rows.length ? pairByTime(clientRows) : undefined;
   if (operations?.[0] === undefined || !steps.some((step) => step > 0)) return rows;
   if (showsConcurrency(clientRows) && choose() === 'lines') return rows;
-  return [...inTimeOrder(operations, { chooseTies }), ...rows.filter((row) => !isClient(row))].sort(
-    (a, b) => compareTimestamps(a.at as Timestamp, b.at as Timestamp),
+  const ordered = inTimeOrder(operations, { chooseTies }, { isInProcessOrder: true });
+  return [...ordered, ...rows.filter((row) => !isClient(row))].sort((a, b) =>
+    compareTimestamps(a.at as Timestamp, b.at as Timestamp),
   );
 }
 
-/** Yields the events of the operations in time order. `sink` receives the notes about overlapping operations. */
+/**
+ * Yields the events of the operations in time order. `sink` receives the notes about overlapping operations.
+ * `isInProcessOrder` is set if each client's lines are known to be in order, as when its invocations and completions alternate.
+ */
 export function* inTimeOrder(
   unsorted: readonly Operation[],
   sink: Partial<Pick<RecordSink, 'note' | 'chooseTies'>>,
   { isInProcessOrder = false } = {},
 ): Iterable<Row> {
-  const operations = unsorted.toSorted((a, b) => a.line - b.line);
+  const rows = unsorted.toSorted((a, b) => a.line - b.line);
+  const operations = isInProcessOrder ? rows : inClientOrder(rows, sink.chooseTies);
   const origin = operations[0]?.begins as Timestamp;
   const processes = new Map<unknown, number>();
   const times = {
-    isInProcessOrder,
     begins: Float64Array.from(operations, ({ begins }) => elapsedBetween(origin, begins)),
     ends: Float64Array.from(operations, ({ ends }) =>
       ends ? elapsedBetween(origin, ends) : Number.NaN,
@@ -56,20 +67,22 @@ export function* inTimeOrder(
     ),
   };
   const overlapping = orderByTime(times);
-  const ties = new TieCounter();
-  ties.add(times, overlapping.events);
-  const isSequential = sink.chooseTies?.(ties.plausible) === 'sequential';
-  const { events, lanes, notes } = isSequential
-    ? orderByTime({ ...times, isSequential })
-    : overlapping;
+  const counter = new TieCounter();
+  counter.add(times, overlapping.events);
+  const isSequential =
+    sink.chooseTies?.({ id: 'ties', answers: counter.plausible }) === 'sequential';
+  const order = isSequential ? orderByTime({ ...times, isSequential }) : overlapping;
+  const { events, lanes, ties } = order;
   for (const event of events) {
     const { begins, ends, invoke, end = {}, text, line, run } = operations[event >> 1] as Operation;
     const [record, at] = (event & 1) === 0 ? [invoke, begins] : [end, ends];
     const lane = lanes[event >> 1] as number;
+    if (ties.unordered.has(times.process[event >> 1] as number))
+      record['tiedClient'] = record['process'];
     if (lane > 0) record['process'] = nameLane(record['process'], lane, processes);
     yield { record, at, text, line, run };
   }
-  for (const note of notes) sink.note?.(note);
+  for (const note of overlapNotes(order.overlapping)) sink.note?.(note);
 }
 
 /** The events of a joined file have been ordered before, so a lane's usual name may be taken. */

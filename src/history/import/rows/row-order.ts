@@ -41,7 +41,7 @@ export class RowOrder {
     this.#sink.note(
       `the times decrease on line ${firstDecrease.line}, so events were sorted by time`,
     );
-    this.#emit(inTimeOrder(paired, this.#sink));
+    this.#emit(inTimeOrder(paired, this.#sink, { isInProcessOrder: true }));
   }
 
   #validateEnds(first: Operation, hasSpareColumn: boolean): void {
