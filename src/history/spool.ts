@@ -51,7 +51,7 @@ export async function spool(pipe: string): Promise<string> {
 }
 
 /** Creates a temporary directory that is removed when the process exits. */
-function createSpoolDirectory(): string {
+export function createSpoolDirectory(): string {
   for (const name of readdirSync(largeTempDirectory()))
     if (
       name.startsWith(DIRECTORY_PREFIX) &&

@@ -4,10 +4,22 @@ import { gunzipSync } from 'node:zlib';
 import { beforeAll, expect, test } from 'vitest';
 import { testDirectory } from '../history/directory.case.ts';
 import { checkJob } from '../checkers/analyze/check-job.ts';
+import { TEST_SEED, cases } from '../base/cases.case.ts';
+import { random } from '../base/random.ts';
+import {
+  OBJECT_NAMES,
+  generateRun,
+  injectStaleRead,
+  toEvents,
+  toRows,
+} from '../checkers/analyze/timed-run.case.ts';
+import { FORMATS } from '../history/formats/write-history.ts';
 import { convertHistory } from './convert-history.ts';
 
 const dir = testDirectory();
 const file = (name: string) => join(dir, name);
+const verdictOf = async (path: string, nilRead?: 'unset'): Promise<unknown> =>
+  (await checkJob({ path, request: { nilRead } })).verdict.valid;
 beforeAll(async () => {
   await writeFile(
     file('h.edn'),
@@ -26,16 +38,14 @@ test.each([
   expect(await readFile(file(name), 'utf8')).toContain(holds);
 });
 
-test('compresses .gz output, and notes an initial value that the format cannot hold', async () => {
+test('compresses .gz output, and keeps an initial value that the format has no field for', async () => {
   await writeFile(
     file('five.jsonl'),
     '{"hermes":1,"initial":5}\n{"process":0,"type":"invoke","f":"read","key":1,"value":null}\n{"process":0,"type":"ok","f":"read","key":1,"value":5}\n',
   );
   const packed = await convertHistory(file('five.jsonl'), file('b.edn.gz'), { store: dir });
   expect(gunzipSync(await readFile(file('b.edn.gz'))).toString()).toContain(':value [1 5]');
-  expect(packed.notes.at(-1)).toMatch(
-    /cannot store its check settings; check it with: .* --init 5$/,
-  );
+  expect(await verdictOf(packed.out)).toBe(true);
   const whole = await convertHistory(file('five.jsonl'), file('b.jsonl'), { store: dir });
   expect(whole.notes).toEqual([]);
 });
@@ -76,8 +86,6 @@ test("a round trip keeps the verdict, with numeric strings, other tools' names a
   ];
   const header = '{"hermes":1,"initial":3,"checks":["divergent"]}';
   await writeFile(file('apart.jsonl'), [header, ...read, ...ends].join('\n'));
-  const verdictOf = async (path: string): Promise<unknown> =>
-    (await checkJob({ path, request: { initial: 3, checkers: ['linearizable'] } })).verdict.valid;
   const endsOf = async (path: string): Promise<unknown> =>
     (await checkJob({ path, request: { checkers: ['divergent'] } })).verdict.valid;
   for (const ending of ['jsonl', 'edn', 'json']) {
@@ -92,7 +100,7 @@ test("a round trip keeps the verdict, with numeric strings, other tools' names a
   }
 });
 
-test('keeps transactions intact, and suggests flags for their header', async () => {
+test('keeps transactions intact, with their header', async () => {
   const header =
     '{"hermes":1,"model":"list-append","checks":["elle"],"consistencyModels":["serializable"]}';
   const txn = (type: string, list: readonly number[] | null): string =>
@@ -100,29 +108,72 @@ test('keeps transactions intact, and suggests flags for their header', async () 
   await writeFile(file('own-txn.jsonl'), [header, txn('invoke', null), txn('ok', [9])].join('\n'));
   for (const ending of ['edn', 'json']) {
     const out = file(`own-txn.${ending}`);
-    const { notes } = await convertHistory(file('own-txn.jsonl'), out, { store: dir });
-    expect(notes.at(-1)).toMatch(/own-txn\.\w+ --expect serializable$/);
+    await convertHistory(file('own-txn.jsonl'), out, { store: dir });
+    await convertHistory(file('own-txn.jsonl'), out, { store: dir });
     const { verdict } = await checkJob({ path: out, request: {} });
     expect(verdict).toMatchObject({ valid: false, anomalies: [{ type: 'garbage-read' }] });
+    expect(verdict.consistency?.asked).toEqual(['serializable']);
   }
 });
 
-test('keeps the meaning of nil reads, or suggests the flag for it', async () => {
+test('keeps the meaning of nil reads, and refuses to choose one that decides the verdict', async () => {
   const edn = (type: string, f: string, value: string): string =>
     `{:process 0, :type :${type}, :f :${f}, :value ${value}}`;
   const events = [edn('invoke', 'write', '1'), edn('ok', 'write', '1')];
   for (const read of ['nil', '1'])
     events.push(edn('invoke', 'read', 'nil'), edn('ok', 'read', read));
   await writeFile(file('silent.edn'), events.join('\n'));
-  const verdictOf = async (path: string, nilRead?: 'unset'): Promise<unknown> =>
-    (await checkJob({ path, request: { nilRead } })).verdict.valid;
-  await convertHistory(file('silent.edn'), file('silent.jsonl'), { store: dir });
+  const convert = (assume?: string[]) =>
+    convertHistory(file('silent.edn'), file('silent.jsonl'), { store: dir, assume });
+  await expect(convert()).rejects.toMatchObject({
+    hint: expect.stringContaining('--assume nil-read=unset or --assume nil-read=any'),
+  });
+  await expect(readFile(file('silent.jsonl'))).rejects.toThrow('ENOENT');
+  await convert(['nil-read=any']);
   expect(await verdictOf(file('silent.jsonl'))).toBe(true);
   expect(await verdictOf(file('silent.jsonl'), 'unset')).toBe(false);
   const noted = JSON.stringify({ process: 0, type: 'invoke', f: 'write', value: 1 });
   const read = JSON.stringify({ process: 0, type: 'invoke', f: 'read', value: null });
   const both = (event: string): string[] => [event, event.replace('invoke', 'ok')];
   await writeFile(file('absent.jsonl'), [...both(noted), ...both(read)].join('\n'));
-  const { notes } = await convertHistory(file('absent.jsonl'), file('absent.edn'), { store: dir });
-  expect(notes).toContainEqual(expect.stringContaining('--nil-read unset'));
+  await convertHistory(file('absent.jsonl'), file('absent.edn'), { store: dir });
+  expect(await verdictOf(file('absent.edn'))).toBe(false);
 });
+
+test('a conversion between any two formats keeps the verdict, or is refused', async () => {
+  const kept = new Set();
+  for (let seed = 0; seed < cases(120, 18); seed++) {
+    const r = random(`${TEST_SEED}/${seed}`);
+    const shape = { clients: r.between(1, 3), keys: r.between(1, 2), operations: 40 };
+    const run = generateRun(r, { ...shape, object: r.pick(OBJECT_NAMES) });
+    if (r.chance(1, 2)) injectStaleRead(r, run);
+    const header = {
+      hermes: 1,
+      ...r.pick([{}, { initial: 1 }, { checks: ['linearizable-updates'] }]),
+    };
+    const tick = r.pick([1, 1000]);
+    const events = toEvents(run, tick);
+    let path = file('source');
+    await writeFile(
+      path,
+      r.pick([toRows(run, tick), events, `${JSON.stringify(header)}\n${events}`]),
+    );
+    const verdict = await verdictOf(path);
+    for (const [i, to] of [r.pick(FORMATS), r.pick(FORMATS)].entries()) {
+      const converted = await convertHistory(path, file(`step-${i}.${to}`), {
+        to,
+        store: dir,
+      }).catch((error: unknown) => error as Error);
+      if (converted instanceof Error) {
+        expect([verdict, converted.message], `seed ${seed}`).toEqual([
+          'unknown',
+          expect.stringContaining('cannot convert'),
+        ]);
+        break;
+      }
+      expect(await verdictOf((path = converted.out)), `seed ${seed} as ${to}`).toBe(verdict);
+      kept.add(verdict);
+    }
+  }
+  expect([...kept]).toEqual(expect.arrayContaining([true, false]));
+}, 300_000);

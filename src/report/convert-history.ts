@@ -1,17 +1,21 @@
 /** Converts a history into the format of another tool. */
-import { requestedCheckers } from '../checkers/check-names.ts';
-import { inferModel } from '../checkers/infer-model.ts';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
 import { shellQuote } from '../base/shell-quote.ts';
 import { UserError } from '../base/user-error.ts';
-import { type Conversion, importForConversion } from '../checkers/analyze/import/importer.ts';
+import { checkJob } from '../checkers/analyze/check-job.ts';
+import type { CheckJob } from '../checkers/analyze/check-types.ts';
+import type { Verdict } from '../checkers/verdict.ts';
+import { findJepsenRun } from '../history/jepsen-run.ts';
+import { createSpoolDirectory } from '../history/spool.ts';
+import { completeResults, importForConversion } from '../checkers/analyze/import/importer.ts';
 import { parseColumnMap } from '../history/import/importer.ts';
 import { type OutputFormat, serializeHistory } from '../history/formats/write-history.ts';
 import { checkOutput } from '../history/check-output.ts';
 import { readHistory } from '../history/read.ts';
 import { locate } from '../history/store.ts';
 import { writeAtomically } from '../history/write-atomically.ts';
-import { orderChoices, Reading } from '../checkers/analyze/reading.ts';
-import { isNilRead } from '../history/conventions/value-forms.ts';
+import { nameVerdict, orderChoices, Reading } from '../checkers/analyze/reading.ts';
 import { parseAssumptions } from './check-flags.ts';
 
 export interface ConversionResult {
@@ -47,60 +51,77 @@ export async function convertHistory(
     assumptions,
     path: located.history,
     request: {},
+    jepsenRun: await findJepsenRun(located.history),
     map: map === undefined ? undefined : parseColumnMap(map),
   };
   const reading = new Reading(assumptions);
-  const input = await readHistory(job.path, { map: job.map, ...orderChoices(reading) });
-  const conversion: Conversion = input.hasHeader ? input : importForConversion(input, job, reading);
-  const converted = conversion.history;
-  const lines = serializeHistory(converted, format);
-  await writeAtomically(
-    out,
-    conversion.omitsHeader && format === 'jsonl' ? omitHeader(lines) : lines,
-  );
+  const recorded = await readHistory(job.path, { map: job.map, ...orderChoices(reading) });
+  const input = await completeResults(recorded, job);
+  const converted = input.hasHeader ? input.history : importForConversion(input, job, reading);
+  const serialize = (hasHeader: boolean): Iterable<string> =>
+    serializeHistory(converted, format, hasHeader);
+  // A header would rule out the other models, and Jepsen's formats need none for a history that follows Jepsen's conventions.
+  const prefersHeader = input.hasHeader || (format === 'jsonl' && !reading.choices.has('model'));
+  const isCopy = input.hasHeader && format === 'jsonl';
+  const hasHeader =
+    isCopy || (await keepVerdict(job, reading, serialize, [prefersHeader, !prefersHeader]));
+  await writeAtomically(out, serialize(hasHeader));
   const notes = [
     ...input.notes,
     ...[...reading.choices.values()].map(
       ({ id, answer, answers }) =>
         `assumed ${id}=${answer}; use --assume to choose among ${answers.join(', ')}`,
     ),
-    ...(format === 'jsonl' ? [] : noteLostSettings(out, conversion)),
   ];
   return { file: located.history, out, format, events: converted.events.length, notes };
 }
 
-/** The first event then ends with a tab, which readers ignore, so that `checkOutput` still recognizes the file. */
-function* omitHeader(lines: Iterable<string>): Iterable<string> {
-  let lineNumber = 0;
-  for (const line of lines)
-    if (lineNumber++ > 0) yield lineNumber === 2 ? `${line.trimEnd()}\t\n` : line;
+let trialDirectory: string | undefined;
+
+/** Returns the first of the choices for a header with which the output has the verdict of the input. Throws a `UserError` if there is none. */
+async function keepVerdict(
+  job: CheckJob,
+  reading: Reading,
+  serialize: (hasHeader: boolean) => Iterable<string>,
+  choices: readonly [boolean, boolean],
+): Promise<boolean> {
+  const expected = await findVerdict(job);
+  if (expected === undefined || hasReachedLimit(expected)) return choices[0];
+  const path = join((trialDirectory ??= createSpoolDirectory()), crypto.randomUUID());
+  let first: Verdict | undefined;
+  try {
+    for (const hasHeader of choices) {
+      await writeAtomically(path, serialize(hasHeader));
+      const found = await findVerdict({ path, request: {} });
+      if (found?.valid === expected.valid) return hasHeader;
+      first ??= found;
+    }
+  } finally {
+    await rm(path, { force: true });
+  }
+  const assumptions = [...reading.choices.values()].map(({ id, answers }) =>
+    answers.map((answer) => `--assume ${shellQuote(`${id}=${answer}`)}`).join(' or '),
+  );
+  throw new UserError(
+    `cannot convert ${job.path}: it is ${nameVerdict(expected)}, but the output would be ${first === undefined ? 'unreadable' : nameVerdict(first)}.`,
+    expected.valid === 'unknown' && assumptions.length > 0
+      ? `The file has several readings. Choose one with ${assumptions.join(', and with ')}.`
+      : 'The format cannot hold everything that the verdict depends on. Keep the original file for hermes check.',
+  );
 }
 
-/**
- * Returns a note with the `hermes check` flags that supply the settings that other formats cannot store: the header and
- * the meaning of nil reads.
- */
-function noteLostSettings(
-  out: string,
-  { history: { header, events }, nilRead }: Conversion,
-): string[] {
-  const { initial = null, consistencyModels } = header;
-  const checks = requestedCheckers(header);
-  const inferred = inferModel(events, undefined);
-  const flags = {
-    init: initial === null ? undefined : JSON.stringify(initial),
-    'nil-read': nilRead === 'unset' && events.some(isNilRead) ? nilRead : undefined,
-    model: 'model' in inferred && inferred.model === header.model ? undefined : header.model,
-    checker: checks?.join(','),
-    expect: consistencyModels?.join(','),
-  };
-  const flagArguments = Object.entries(flags).flatMap(([name, value]) =>
-    value === undefined ? [] : `--${name} ${shellQuote(value)}`,
-  );
-  const command = ['hermes check', shellQuote(out), ...flagArguments].join(' ');
-  return flagArguments.length === 0
-    ? []
-    : [`${out} cannot store its check settings; check it with: ${command}`];
+/** A history that needs flags, such as a custom model, has no verdict without them. */
+async function findVerdict(job: CheckJob): Promise<Verdict | undefined> {
+  try {
+    return (await checkJob({ ...job, verdictOnly: true })).verdict;
+  } catch (error) {
+    if (error instanceof UserError) return undefined;
+    throw error;
+  }
+}
+
+function hasReachedLimit(verdict: Verdict): boolean {
+  return verdict.valid === 'unknown' && ['budget', 'memory'].includes(verdict.reason);
 }
 
 function inferFormat(out: string): OutputFormat {

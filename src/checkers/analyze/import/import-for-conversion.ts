@@ -1,47 +1,28 @@
 /** Interprets a history from another tool as a check would, so that `hermes convert` can write it in any format. */
+import { given } from '../../../base/given.ts';
 import { UserError } from '../../../base/user-error.ts';
-import { isNilRead } from '../../../history/conventions/value-forms.ts';
+import type { History } from '../../../history/event.ts';
 import type { ReadHistory } from '../../../history/history-parser.ts';
-import { requestedCheckers } from '../../check-names.ts';
+import { surveyEvents } from '../../../history/survey.ts';
 import type { CheckJob } from '../check-types.ts';
+import { assumeLastReadsFinal } from '../interpretation.ts';
+import { selectModels } from '../logged-options.ts';
 import type { Reading } from '../reading.ts';
-import { interpretOperations } from './import-for-check.ts';
-import { chooseCheck, forModel } from './plausible-checks.ts';
-import { chooseSetOrder, readsSets } from './unordered-reads.ts';
+import { importForCheck } from './import-for-check.ts';
 
-export interface Conversion extends Pick<ReadHistory, 'history' | 'nilRead'> {
-  /** Set if several models are plausible and the user has chosen none. A header would rule out all but one. */
-  readonly omitsHeader?: true;
-}
-
-/** Throws a `UserError` if the output would lose the meaning of a field. */
-export function importForConversion(
-  input: ReadHistory,
-  job: CheckJob,
-  reading: Reading,
-): Conversion {
-  const hasSets = readsSets(input.history);
-  const {
-    history: interpreted,
-    nilRead,
-    models,
-    isLiteral,
-  } = interpretOperations(input, job, reading);
-  if (isLiteral) return { history: interpreted, nilRead };
+/** The header of the result has the settings of the check. Throws a `UserError` if the output would lose the meaning of a field. */
+export function importForConversion(input: ReadHistory, job: CheckJob, reading: Reading): History {
+  const { history, model, request, initial, nilRead } = importForCheck(input, job, reading);
   const [gap] = [...reading.gaps, ...reading.doubts];
   if (gap !== undefined) throw new UserError(`cannot convert ${job.path}: ${gap}`);
-  const ordered = hasSets ? chooseSetOrder(interpreted, reading, true) : interpreted;
-  const ignoresNilReads =
-    nilRead === 'any' &&
-    ordered.events.some(isNilRead) &&
-    reading.choose({ id: 'nil-read', answers: ['any', 'unset'] }) === 'any';
-  const header = ignoresNilReads ? { ...ordered.header, nilRead } : ordered.header;
-  const history = { ...ordered, header };
-  if (requestedCheckers(header) !== undefined) return { history, nilRead };
-  const { model } = chooseCheck(history, reading, models, false);
-  if (model === undefined) return { history, nilRead };
-  // Versioned operations cannot be read again without their model.
-  if (models === undefined && reading.choices.delete('model'))
-    return { history, nilRead, omitsHeader: true };
-  return { history: { ...forModel(history, model), header: { ...header, model } }, nilRead };
+  const { names, nilReads } = surveyEvents(history.events);
+  const settings = given({
+    model,
+    initial,
+    checks: request.checkers,
+    consistencyModels: selectModels({ ...job, request }),
+    nilRead: nilRead === 'any' && nilReads > 0 ? nilRead : undefined,
+    lastReadsFinal: assumeLastReadsFinal(names, reading),
+  });
+  return { ...history, header: { ...history.header, ...settings } };
 }
