@@ -9,7 +9,7 @@ import { queryJson } from './replica-admin.ts';
 /** The measurements that a fault point returned, by name. */
 type Measurements = Readonly<Record<string, number | undefined>>;
 
-/** Identifies each injection by its `Injection` object, because the runs on one cluster reuse the ids of faults. */
+/** Identifies each injection by its object, because the runs on one cluster reuse the ids of faults. */
 const TOKENS = new WeakMap<Injection, string>();
 
 export const FAULTS: ProgramFaults = {
