@@ -79,6 +79,11 @@ const DSN_PASSWORD = /((?<![\w.-])[\w.-]+:)(?!\/\/)([^\s"]{1,256})(?=@(?:tcp[46]
 export const AUTHORIZATION =
   /(\b(?:Basic|[Bb]earer) |[Aa]uthorization: (?:[\w-]+ )?)(?![A-Z]?[a-z]+\.?(?![\w+/.~:=-]))[\w+/.~:=*-]{8,}/g;
 
+/** The encoded part of a private key in PEM format. */
+export const PRIVATE_KEY = /(?<=PRIVATE KEY-----\r?\n)[^]*?(?=\r?\n\s*-----END )/g;
+/** A line of a configuration file that separates a name from its value by spaces, as in `requirepass VALUE`. */
+export const DIRECTIVE = /^([ \t]*([\w.-]+)[ \t]+)([^\s=:{].*)$/gm;
+
 /** The sequences that set a terminal's colors, also as JSON and `console.log` escape them. */
 const COLOR = /(?:\p{Cc}|\\u001b|\\x1b)\[[\d;:]*[mK]/giu;
 const URL_PARAMETER = /([?&]([^=&]+)=)([^&]+)/g;

@@ -5,6 +5,7 @@
 import { hideOpaqueValues, listOpaqueValues } from './opaque-values.ts';
 import {
   AUTHORIZATION,
+  DIRECTIVE,
   ignoreColors,
   isCoincidence,
   isOpaque,
@@ -16,6 +17,7 @@ import {
   ORDINARY_VALUE,
   PATH,
   PLACEHOLDER,
+  PRIVATE_KEY,
   replaceAssignedSecrets,
   replaceInAddresses,
   replaceInArguments,
@@ -79,6 +81,16 @@ export function redactReport(text: string): string {
 /** Like `redact`, for a command or a version. A password such as `postgres` occurs there by coincidence, and stays. */
 export function redactCommand(text: string): string {
   return replaceSecrets(text, (secret) => (ORDINARY_VALUE.test(secret) ? secret : MASK));
+}
+
+/** Like `redactLog`, for a server's configuration file. It is only shown, so the values that may be keys are masked too. */
+export function redactFile(text: string): string {
+  const masked = redactLog(text.replaceAll(PRIVATE_KEY, MASK)).replaceAll(
+    DIRECTIVE,
+    (line, prefix: string, name: string, value: string) =>
+      isSecretSetting(name, value) ? prefix + MASK : line,
+  );
+  return hideOpaqueValues(masked, '', () => MASK);
 }
 
 /** Exempts the opaque values and the users of URLs in this text from masking. */

@@ -68,7 +68,7 @@ export class ClusterSystem implements System {
   readonly disks?: NonNullable<System['disks']>;
   readonly maintain?: NonNullable<System['maintain']>;
   startupMs: number | undefined;
-  serverCommand: string | undefined;
+  servers: System['servers'];
   readonly #options: ClusterSystemOptions;
   readonly #logins: Logins;
   readonly #sessions: ClusterSession[] = [];

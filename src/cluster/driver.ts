@@ -156,7 +156,7 @@ export type Emit = (event: DriverEvent) => void;
 /** A member's `Program`, reduced to a single command line. */
 export interface Command extends Omit<
   Program,
-  'files' | 'before' | 'beforeEach' | 'beside' | 'notAsRoot'
+  'configFiles' | 'files' | 'before' | 'beforeEach' | 'beside' | 'notAsRoot'
 > {
   /** The settings for dropping privileges, present if the program must not run as root. */
   readonly unprivileged?: Unprivileged;

@@ -25,7 +25,7 @@ import {
   type SupervisorClient,
 } from './supervisor/supervisor-client.ts';
 import { clusterDir, FILES } from './state/state-directory.ts';
-import { buildNodeCommands, formatServerCommand } from './target/node-commands.ts';
+import { buildNodeCommands, describeServers } from './target/node-commands.ts';
 import { reportsPortInUse } from './port-in-use.ts';
 import { getFramesSpec, getSecret, getSpec } from './target/target-spec.ts';
 import type { Command, Programs } from './driver.ts';
@@ -296,8 +296,7 @@ async function open(
     });
     await Promise.race([announced, stop]);
     const programs = layout === undefined || layout.processes ? buildPrograms(target, all) : {};
-    if (layout === undefined && isThirdParty(target))
-      system.serverCommand = formatServerCommand(target, all);
+    if (layout === undefined && isThirdParty(target)) system.servers = describeServers(target, all);
     const upgrades = buildUpgrades(options, programs, infos);
     // A process may need the earlier ones, and two instances must not migrate their database at once.
     for (const nodes of layout?.processes?.ports.map(([node]) => [node]) ?? [undefined]) {

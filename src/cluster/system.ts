@@ -15,8 +15,8 @@ export interface System {
   readonly nodes: readonly NodeName[];
   /** The nodes as the target's hooks receive them. A simulated system has none. */
   readonly infos?: readonly NodeInfo[];
-  /** The command line of the first node, with secrets masked, if hermes has started a third-party server. */
-  readonly serverCommand?: string | undefined;
+  /** It is present if hermes has started third-party servers. */
+  readonly servers?: readonly NodeConfiguration[] | undefined;
   /** Runs a command inside a node, and resolves with its stdout. It is present only if hermes controls the nodes, and so is `erase`. */
   readonly exec?: (node: NodeName, argv: readonly string[]) => Promise<string>;
   /** Removes the files of a node that is down. */
@@ -86,6 +86,14 @@ export interface System {
   keep?(): Promise<void>;
   /** Stops the system. `left` lists whatever could not be removed. It is safe to call this more than once. */
   stop(): Promise<{ readonly left: readonly string[] }>;
+}
+
+/** The command line and the files with which a node first started. Their secrets are masked. */
+export interface NodeConfiguration {
+  readonly node: NodeName;
+  readonly command: string;
+  /** The text of each file that hermes wrote, by its path in the data directory. */
+  readonly files: Readonly<Record<string, string>>;
 }
 
 export interface SystemDisks {

@@ -129,7 +129,7 @@ export async function concludeRun(
     logs: isFailedRecovery(verdict) ? tails : undefined,
     fixedLeader: target.fixedLeader,
     known: findKnownFailures(verdict, options.knownSignatures),
-    serverCommand: opened?.system.serverCommand,
+    servers: opened?.system.servers,
     untested:
       verdict.valid === true
         ? listUntestedFaults(plan, listFaultsUnderLoad(runRecord), context)

@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import type { Target } from '../target.ts';
-import { formatServerCommand } from './node-commands.ts';
+import { describeServers } from './node-commands.ts';
 import type { NodeInfo } from './node-info.ts';
 
 test("the server's command line is quoted, and its secrets are masked", () => {
   const args = ['--save', '', '--requirepass', "it's-private", '--peer=db://app:hunter22@n2'];
   const target = { program: () => ({ command: 'db', args }) } as unknown as Target;
-  expect(formatServerCommand(target, [{ name: 'n1' } as NodeInfo])).toBe(
+  expect(describeServers(target, [{ name: 'n1' } as NodeInfo])[0]?.command).toBe(
     "db --save '' --requirepass '***' '--peer=db://app:***@n2'",
   );
 });
@@ -26,5 +26,24 @@ test.for([
   [['--auth', 'trust', '--cluster-token', 'k9Xq33'], '--auth trust --cluster-token k9Xq33'],
 ] as const)('masks the credentials in the arguments %j', ([args, expected]) => {
   const target = { program: () => ({ command: 'db', args }) } as unknown as Target;
-  expect(formatServerCommand(target, [{ name: 'n1' } as NodeInfo])).toBe(`db ${expected}`);
+  expect(describeServers(target, [{ name: 'n1' } as NodeInfo])[0]?.command).toBe(`db ${expected}`);
+});
+
+test.each([
+  [
+    'port 6379\nsave ""\npassword_encryption = md5\n',
+    'port 6379\nsave ""\npassword_encryption = md5\n',
+  ],
+  ['port 6379\nrequirepass hunter2\n', 'port 6379\nrequirepass ***\n'],
+  ['seal {\n  token = "s.Ab1Cd2"\n}', 'seal {\n  token = "***"\n}'],
+  ['key: q7Zx9Lk2Vb8Nw3Rt5Yp1Hs6D', 'key: ***'],
+  [
+    '-----BEGIN EC PRIVATE KEY-----\nMHcC\nAQ==\n-----END EC PRIVATE KEY-----\n',
+    '-----BEGIN EC PRIVATE KEY-----\n***\n-----END EC PRIVATE KEY-----\n',
+  ],
+])('a configuration file is recorded without its secrets: %j', (text, expected) => {
+  const program = () => ({ command: 'db', args: [], files: { a: text }, configFiles: { b: text } });
+  expect(describeServers({ program } as unknown as Target, [{ name: 'n1' } as NodeInfo])).toEqual([
+    { node: 'n1', command: 'db', files: { a: expected, b: expected } },
+  ]);
 });

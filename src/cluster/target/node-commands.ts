@@ -1,11 +1,12 @@
 /** Builds the commands for a node's first start and for its restarts. */
 import type { NodeName } from '../../base/operation.ts';
-import { redactCommandLine } from '../../base/secrets.ts';
+import { redactCommandLine, redactFile } from '../../base/secrets.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { NodeInfo } from './node-info.ts';
 import type { Target } from '../target.ts';
 import { exposeDataDirectory } from '../state/data-directory.ts';
+import type { NodeConfiguration } from '../system.ts';
 import type { Programs } from '../driver.ts';
 import { toSingleCommand } from './shell-program.ts';
 
@@ -36,18 +37,21 @@ export function buildNodeCommands(
   };
 }
 
-/** Returns the command line with which the first node starts, without its set-up commands and with secrets masked. */
-export function formatServerCommand(
-  target: Target,
-  infos: readonly NodeInfo[],
-): string | undefined {
+/** Describes the first start of each node, without its set-up commands and with secrets masked. */
+export function describeServers(target: Target, infos: readonly NodeInfo[]): NodeConfiguration[] {
   const initialMembers = infos.map(({ name }) => name);
-  const program = infos[0] && target.program?.(infos[0], { bootstrap: true, initialMembers });
-  if (program === undefined) return undefined;
-  // A secret would no longer be recognized once it has been quoted.
-  return redactCommandLine([program.command, ...program.args])
-    .map(shellQuote)
-    .join(' ');
+  return infos.flatMap((info) => {
+    const program = target.program?.(info, { bootstrap: true, initialMembers });
+    if (program === undefined) return [];
+    // A secret would no longer be recognized once it has been quoted.
+    const argv = redactCommandLine([program.command, ...program.args]);
+    const files = Object.entries({ ...program.files, ...program.configFiles });
+    return {
+      node: info.name,
+      command: argv.map(shellQuote).join(' '),
+      files: Object.fromEntries(files.map(([name, text]) => [name, redactFile(text)])),
+    };
+  });
 }
 
 /**

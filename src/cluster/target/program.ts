@@ -5,7 +5,9 @@ import type { NodeName } from '../../base/operation.ts';
 export interface Program {
   readonly command: string;
   readonly args: readonly string[];
-  /** Files to write into the node's data directory before its first start, by name. */
+  /** Files that hermes writes into the node's data directory before every start at which they differ, by name. */
+  readonly configFiles?: Readonly<Record<string, string>>;
+  /** Files to write only before the node's first start, by name. The server may change them. */
   readonly files?: Readonly<Record<string, string>>;
   /** Commands to run in order in the node's data directory before its first start, such as `initdb`. */
   readonly before?: readonly (readonly string[])[];

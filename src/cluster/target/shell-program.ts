@@ -2,6 +2,7 @@
  * Reduces a program with set-up commands to one command line: a shell that runs them if the node's directory is new and
  * then execs the program. Every runtime can then start it like any other command.
  */
+import { posix } from 'node:path';
 import { shellQuote } from '../../base/shell-quote.ts';
 import type { NodeInfo } from './node-info.ts';
 import type { Program } from './program.ts';
@@ -15,14 +16,13 @@ const SETUP_MARKER = '.hermes-made';
  * container image may lack.
  */
 export function toSingleCommand(program: Program, { dataDir }: NodeInfo): Command {
-  const { files, before, beforeEach, beside, notAsRoot, ...rest } = program;
+  const { configFiles, files, before, beforeEach, beside, notAsRoot, ...rest } = program;
   const argv = [program.command, ...program.args];
   const baseCommand = notAsRoot === true ? { ...rest, unprivileged: { dataDir, argv } } : rest;
-  if ([files, before, beforeEach, beside].every((part) => part === undefined))
+  if ([configFiles, files, before, beforeEach, beside].every((part) => part === undefined))
     return { ...baseCommand, directory: dataDir };
+  const updates = Object.entries(configFiles ?? {}).flatMap(([name, text]) => update(name, text));
   const steps = [
-    // Remove whatever an interrupted set-up left behind.
-    'rm -rf ./*',
     ...Object.entries(files ?? {}).map(
       ([name, text]) => `printf %s ${shellQuote(text)} > ${shellQuote(name)}`,
     ),
@@ -32,11 +32,24 @@ export function toSingleCommand(program: Program, { dataDir }: NodeInfo): Comman
   const background = (beside ?? []).map((other) => `${quoteCommand(other)} & `).join('');
   const script = [
     `cd ${shellQuote(dataDir)}`,
+    // An interrupted set-up may have left files behind.
+    `{ [ -e ${SETUP_MARKER} ] || rm -rf ./*; }`,
+    ...updates,
     `{ [ -e ${SETUP_MARKER} ] || { ${steps.join(' && ')}; }; }`,
     ...(beforeEach ?? []).map(quoteCommand),
     `{ ${background}exec ${quoteCommand(argv)}; }`,
   ].join(' && ');
   return { ...baseCommand, command: 'sh', args: ['-c', script] };
+}
+
+/** An unchanged file is not written, because the node's disk may be full or failing. The dots preserve final newlines. */
+function update(name: string, text: string): string[] {
+  const path = shellQuote(`./${name}`);
+  const write = `mkdir -p ${shellQuote(posix.dirname(`./${name}`))} && printf %s "$1" > ${path}`;
+  return [
+    `set -- ${shellQuote(text)}`,
+    `{ [ "$(cat ${path} 2>/dev/null && echo .)" = "$1." ] || { ${write}; }; }`,
+  ];
 }
 
 function quoteCommand(argv: readonly string[]): string {

@@ -22,6 +22,7 @@ import { countHandovers } from '../faults/conditions/takeover.ts';
 import { given } from '../../../base/given.ts';
 import { type FailoverResults, findCaveat, type NarrowedPlan } from '../../plan/caveat.ts';
 import { addStartedKinds } from '../../requirements/required-faults.ts';
+import type { NodeConfiguration } from '../../../cluster/system.ts';
 import type { Plan } from '../../plan/plan.ts';
 import {
   type FaultAvailability,
@@ -113,6 +114,8 @@ export interface Results
   readonly isTest?: true;
   /** The command line of the first node, with secrets masked, if the run has started a third-party server. */
   readonly serverCommand?: string;
+  /** The command line and the configuration files of each initial node, if the run has started third-party servers. */
+  readonly servers?: readonly NodeConfiguration[];
   /** The signatures of a failed run, if `--known` lists all of them. */
   readonly known?: readonly string[];
   /** How a test suite took part in the run. */
@@ -226,7 +229,7 @@ export interface ResultParts {
   readonly untested?: Results['untested'];
   readonly shortfalls?: Results['shortfalls'];
   readonly fixedLeader?: boolean | undefined;
-  readonly serverCommand?: string | undefined;
+  readonly servers?: Results['servers'];
   readonly known?: Results['known'];
 }
 
@@ -258,7 +261,8 @@ export function makeResults(parts: ResultParts): Results {
     workload: plan.workload.name,
     system: plan.system,
     ...(plan.build !== undefined && { build: plan.build }),
-    ...given({ serverCommand: parts.serverCommand, known: parts.known }),
+    ...given({ serverCommand: parts.servers?.[0]?.command, servers: parts.servers }),
+    ...given({ known: parts.known }),
     protocol: plan.protocol,
     bugs: plan.bugs,
     runtime: plan.runtime,
