@@ -10,10 +10,13 @@ export interface ExportedHeader {
   restore(record: Json): void;
 }
 
-/** The value is JSON text, because EDN's readers would change its maps and booleans. */
+/**
+ * The value is JSON text, because EDN's readers would change its maps and booleans. If the first event had no index,
+ * jepsen.history would number the events itself, and reject those whose indices differ.
+ */
 export function toHeaderEvent(header: HistoryHeader, hasTuples: boolean): Json & { f: string } {
   const value = JSON.stringify({ header, hasTuples });
-  return { process: 'nemesis', type: 'info', f: 'hermes', value };
+  return { process: 'nemesis', type: 'info', f: 'hermes', value, time: 0, index: 0 };
 }
 
 export function readHeaderEvent({ process, f, value }: Json): ExportedHeader | undefined {

@@ -97,3 +97,16 @@ describe.skipIf(!existsSync(manifest))(`history corpus (skipped if ${corpus} is 
     expect(seen).toBeGreaterThan(150);
   });
 });
+
+test.each(['edn', 'elle'] as const)(
+  '%s gives every event an index of its own, also the header',
+  (format) => {
+    const text = [...serializeHistory(parseHistory(FAULTS).history, format, true)].join('');
+    const indices = text
+      .trim()
+      .replace(/^\[\n|\n\]$/g, '')
+      .split('\n')
+      .map((line) => /index\W+(\d+)/.exec(line)?.[1]);
+    expect(indices).toEqual(['0', '1', '2', '3', '4']);
+  },
+);

@@ -22,6 +22,8 @@ export function* serializeHistory(
   const nonClientEvents = mergeByIndex(nemesis, final.map(toNemesisEvent));
   const hasKeys = events.some((event) => event.key !== undefined);
   const headerEvent = toHeaderEvent(header, hasKeys);
+  const merged = mergeByIndex(events, nonClientEvents);
+  const exported = hasHeader ? withoutIndexZero(merged) : merged;
   switch (format) {
     case 'jsonl': {
       if (hasHeader) yield `${JSON.stringify(header)}\n`;
@@ -39,13 +41,12 @@ export function* serializeHistory(
     case 'edn':
       if (hasHeader)
         yield `${edn({ ...(withKeywords(headerEvent) as object), f: keyword(headerEvent.f) })}\n`;
-      for (const event of mergeByIndex(events, nonClientEvents))
-        yield `${ednLine(event, hasKeys)}\n`;
+      for (const event of exported) yield `${ednLine(event, hasKeys)}\n`;
       return;
     case 'elle': {
       let first = !hasHeader;
       if (hasHeader) yield `[\n${JSON.stringify(headerEvent)}`;
-      for (const event of mergeByIndex(events, nonClientEvents)) {
+      for (const event of exported) {
         yield `${first ? '[' : ','}\n${JSON.stringify(isNemesisEvent(event) ? event : exportFields(event, hasKeys))}`;
         first = false;
       }
@@ -97,6 +98,13 @@ function* mergeByIndex<A extends IndexedEvent, B extends IndexedEvent>(
     yield event;
   }
   for (; next.done !== true; next = rest.next()) yield next.value;
+}
+
+/** Shifts the indices if they start at 0, which is the index of the header's event. */
+function* withoutIndexZero<E extends IndexedEvent>(events: Iterable<E>): Iterable<E> {
+  let shift: number | undefined;
+  for (const event of events)
+    yield { ...event, index: event.index + (shift ??= Number(event.index === 0)) };
 }
 
 function isNemesisEvent(event: HistoryEvent | NemesisEvent): event is NemesisEvent {
