@@ -79,6 +79,8 @@ test('bank accepts decimal and binary balances, and rejects an error of one unit
 test.each([
   ['10.30', 'true'],
   ['10.299999999999999', 'true'],
+  ['1.03E1', 'true'],
+  ['103e-01', 'true'],
   ['10.31', 'false'],
   ['10.1', 'false'],
 ])('a table in which 10.10 + 0.20 is read as %s', async (read, verdict) => {
@@ -87,4 +89,21 @@ test.each([
     '\n',
   );
   expect(found).toBe(verdict);
+});
+
+test.each([0, 0.01])('a bank in single precision with an error of %d', (error) => {
+  const balances = [599.39, 400.61].map(Math.fround) as [number, number];
+  const operations = Array.from({ length: 30 }, (_, i): Operation[] => {
+    const amount = (101 + 37 * i) / 100;
+    balances[0] = Math.fround(balances[0] - amount);
+    balances[1] = Math.fround(balances[1] + amount + (i === 20 ? error : 0));
+    // Most languages print a float with at most nine digits.
+    const value = balances.map((balance) => Number(balance.toPrecision(8)));
+    return [
+      { f: 'transfer', argument: [0, 1, amount] },
+      { f: 'read', value },
+    ];
+  });
+  const request = { checkers: ['bank'], totalAmount: 1000 };
+  expect(checkHistory(toHistory(operations.flat()), request).valid).toBe(error === 0);
 });

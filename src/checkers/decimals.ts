@@ -37,7 +37,7 @@ export function describeAmounts(
   // A lost or repeated amount changes a result by a whole unit, and a wrong digit by a tenth of one.
   const tolerance = Math.max(
     Math.min(error(DOUBLE_ERROR), 0.25 / scale),
-    Math.min(error(SINGLE_ERROR), 0.01 / scale),
+    Math.min(error(SINGLE_ERROR), 0.05 / scale),
   );
   return { scale, tolerance, round: (sum) => Math.round(sum * scale) / scale + 0 };
 }

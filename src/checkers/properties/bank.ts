@@ -163,21 +163,24 @@ function isSameAmount(a: number, b: number, calls: Calls): boolean {
   return a === b || Math.abs(a - b) <= describeBalances(calls).tolerance;
 }
 
-/** A number with more digits has the rounding error of a binary sum, and so says nothing about the places of the amounts. */
-const EXACT_DIGITS = 13;
+/** A balance with more digits may have the rounding error of a binary sum, and so says nothing about the places of the amounts. */
+const DOUBLE_DIGITS = 13;
+const SINGLE_DIGITS = 6;
 
 /** Integer balances with the right total never need this pass over the history. */
 const describeBalances = oncePerHistory(({ header, all }): Decimals => {
   const amounts = new Set<number>(typeof header['total'] === 'number' ? [header['total']] : []);
   let magnitude = 0;
   let accounts = 0;
+  for (const { invoke } of all)
+    for (const each of invoke.f === 'transfer' ? itemsOf(invoke.value).flat() : [])
+      if (typeof each === 'number') amounts.add(each);
+  // If all amounts are integers, only the balances show the places.
+  const digits = amounts.values().every(Number.isInteger) ? DOUBLE_DIGITS : SINGLE_DIGITS;
   for (const call of all) {
-    const transferred = call.invoke.f === 'transfer' ? itemsOf(call.invoke.value).flat() : [];
-    for (const each of transferred) if (typeof each === 'number') amounts.add(each);
     const balances =
       isSuccessfulRead(call) && hasBalances(call) ? entriesOf(call).map(balanceOf) : [];
-    for (const each of balances)
-      if (Number(each.toPrecision(EXACT_DIGITS)) === each) amounts.add(each);
+    for (const each of balances) if (Number(each.toPrecision(digits)) === each) amounts.add(each);
     magnitude = Math.max(
       magnitude,
       balances.reduce((sum, each) => sum + Math.abs(each), 0),

@@ -249,7 +249,7 @@ export class CsvEvents {
     }
     const pattern = isTime
       ? /^[-+]?(0|[1-9]\d*)(\.\d{1,6})?$/
-      : /^[-+]?(0|[1-9]\d*)(\.\d+(e-\d+)?)?$/i;
+      : /^[-+]?(0|[1-9]\d*)(\.\d+(e[-+]?\d+)?|e-\d+)?$/i;
     return pattern.test(normalized) ? exactNumber(normalized) : normalized;
   }
 }
