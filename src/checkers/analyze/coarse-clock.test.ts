@@ -251,6 +251,25 @@ describe('examples', () => {
     );
   });
 
+  test('rows that are sorted by their text have two readings, also with another key between them', async () => {
+    const rows = ['a,read,x,1,1,1', 'a,read,y,,1,1', 'a,write,x,1,1,1'];
+    expect(await checkText(table(...rows))).toContain('valid with --assume tick-order=any');
+  });
+
+  test.each([
+    [1_700_000_000, /^unknown\n.*valid with --assume ties=overlap/],
+    [0, /^false/],
+  ])('logs that are concatenated and all have the time %d', async (time, verdict) => {
+    const events = [
+      { process: 0, type: 'invoke', f: 'read', value: null },
+      { process: 0, type: 'ok', f: 'read', value: 1 },
+      { process: 1, type: 'invoke', f: 'write', value: 1 },
+      { process: 1, type: 'ok', f: 'write', value: 1 },
+    ];
+    const lines = events.map((event) => `${JSON.stringify({ ...event, time })}\n`);
+    expect(await checkText(lines.join(''))).toMatch(verdict);
+  });
+
   test('a process with concurrent operations has no order', async () => {
     const rows = ['a,write,x,1,1,1', 'a,write,x,2,1,1', 'a,read,x,1,1,1'];
     expect(await checkText(table(...rows))).toMatch(/^false/);

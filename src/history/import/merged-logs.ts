@@ -7,10 +7,12 @@ import type { ChooseTies } from '../formats/record-sink.ts';
 import type { ReadHistory } from '../history-parser.ts';
 import { mergeByTime } from './join-histories.ts';
 
+const UNIX_SECONDS_MIN = 1e9;
+
 /** Returns the history as it is, unless the reading is that the events of different clients within a tick overlap. */
 export function chooseLineOrder(read: ReadHistory, choose: ChooseTies | undefined): ReadHistory {
   const { history, hasHeader, isOrderStated } = read;
-  if (hasHeader || isOrderStated === true || !mayBeMerged(history.events)) return read;
+  if (hasHeader || isOrderStated === true || !mayBeMerged(read)) return read;
   if (choose?.({ id: 'ties', answers: ['sequential', 'overlap'] }) !== 'overlap') return read;
   return {
     ...read,
@@ -19,9 +21,11 @@ export function chooseLineOrder(read: ReadHistory, choose: ChooseTies | undefine
 }
 
 /** A merge lists the clients in the same order in every tick. It matters if that puts a completion before an invocation. */
-function mayBeMerged(events: readonly HistoryEvent[]): boolean {
-  // Equal times throughout are placeholders.
-  if (events[0]?.time === events.at(-1)?.time) return false;
+function mayBeMerged({ history: { events }, clock }: ReadHistory): boolean {
+  // Equal times throughout are placeholders, unless they are a date or a Unix time, as when a run takes less than a second.
+  const last = events.at(-1)?.time ?? 0;
+  const isAbsolute = last >= UNIX_SECONDS_MIN || (clock?.originNs ?? 0n) !== 0n;
+  if (events[0]?.time === last && !isAbsolute) return false;
   const successors = new Map<unknown, Set<unknown>>();
   /** The first client that has completed an operation in the current tick. */
   let completedBy: number | string | undefined;

@@ -62,8 +62,10 @@ function isWithinTick([a, b]: Pair): boolean {
 
 /** Tools such as `sort` order rows with equal times by their text, which puts all reads of a key before its writes. */
 function isSortedByName(ties: readonly Pair[]): boolean {
-  const names = ties
-    .filter(([a, b]) => a.invoke['key'] === b.invoke['key'])
+  const byKey = Map.groupBy(new Set(ties.flat()), ({ invoke }) => invoke['key']);
+  const names = [...byKey.values()]
+    .flatMap(listPairs)
+    .filter(([a, b]) => a.invoke['process'] === b.invoke['process'] && isWithinTick([a, b]))
     .map((pair) => pair.map(({ invoke }) => String(invoke['f'])) as [string, string]);
   return names.some(([a, b]) => a < b) && !names.some(([a, b]) => a > b);
 }
