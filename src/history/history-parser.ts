@@ -280,6 +280,8 @@ export class HistoryParser implements RecordSink {
       );
     this.#header = json as unknown as HistoryHeader;
     this.#importer = undefined;
+    // The text before a header cannot override it.
+    this.#outerFields.clear();
     this.#value(json, 'initial');
     this.#pairer.hasHeader = true;
   }

@@ -26,6 +26,11 @@ describe('an initial value', () => {
     sequence({ op: 'read', key: 'x', value }, { op: 'write', key: 'x', value: 8 });
   const table = (value: number): string => csv('op,key,value', `read,x,${value}`, 'write,x,8');
   const jepsen = (value: number): string => edn(`0 read nil -> ${value}`, '1 write 8');
+  const sessions = (version: number): object[][] => [
+    [{ events: [{ Read: { variable: 0, version } }, ['w', 0, 8]], committed: true }],
+    [{ events: [['r', 0, 8]], committed: true }],
+  ];
+  const noise = 'INFO waiting\n'.repeat(400);
 
   test.each<[string, (read: number) => string]>([
     ['beside the operations', (read) => json({ initial: 7, operations: ops(read) })],
@@ -36,9 +41,12 @@ describe('an initial value', () => {
     ['in a row above the header', (read) => `initial,7\n${table(read)}`],
     ['in an EDN comment', (read) => `; initial=7\n${jepsen(read)}`],
     ['after an EDN history', (read) => `{:history [${jepsen(read)}] :initial-value 7}`],
+    ['after the events of a log', (read) => `starting\n${rows([...ops(read), { initial: 7 }])}`],
+    ['twice', (read) => json({ initial: 7, meta: { initial: 7 }, ops: ops(read) })],
+    ["beside dbcop's sessions", (read) => json({ initial: 7, data: sessions(read) })],
   ])('is used %s', async (_, form) => {
     expect(await checkText(form(7))).toMatch(/^true[^]*initial value: .*7/);
-    expect(await checkText(form(0))).toMatch(/^false/);
+    expect(await checkText(form(6))).toMatch(/^false/);
     expect(await checkText(form(5), { request: { initial: 5 } })).toMatch(/^true/);
   });
 
@@ -51,6 +59,27 @@ describe('an initial value', () => {
       /^true[^]*not interpreted.*origin/,
     );
     expect(await checkText(json({ origin: 7, ops: operations(1) }))).toMatch(/^false/);
+  });
+
+  test.each<[string, (read: number) => string]>([
+    ['in prose', (read) => `The initial value is 7.\n\`\`\`\n${table(read)}\n\`\`\`\n`],
+    [
+      'late in a log',
+      (read) => `${noise}INFO initial=7\n0 :invoke :read nil\n0 :ok :read ${read}\n`,
+    ],
+    ['in a column', (read) => csv('op,value,initial', `read,${read},7`, 'write,8,7')],
+    ['in a setting with keys', (read) => json({ seed: { x: 7 }, ops: ops(read) })],
+    ['in a list of keys', (read) => json({ keys: [{ name: 'x', first: 7 }], ops: ops(read) })],
+    ['in a model', (read) => json({ model: { value: 7 }, ops: ops(read) })],
+    ['in another shape', (read) => json({ initial: { x: { value: 7, ttl: 0 } }, ops: ops(read) })],
+  ])('%s rules out only the anomaly that it may explain', async (_, form) => {
+    expect(await checkText(form(7))).toMatch(/^unknown\n.*--assume/);
+    expect(await checkText(form(5))).toMatch(/^false/);
+  });
+
+  test("of 0 is dbcop's own", async () => {
+    for (const initial of [0, { 0: 0 }])
+      expect(await checkText(json({ initial, data: sessions(0) }))).toMatch(/^true/);
   });
 
   test('applies to the checker of counters', async () => {
@@ -222,3 +251,14 @@ test.each([
   expect(await checkText(text)).toMatch(/^false/);
   expect(await checkText(issue)).toBe(await checkText(text));
 });
+
+test.each([':from 1 :to 2', ':old 1 :new 2'])(
+  "a cas may have %s beside Jepsen's fields",
+  async (fields) => {
+    const history = (first: number, last: number): string =>
+      edn(`0 write ${first}`, `0 cas nil ${fields}`, `1 read nil -> ${last}`);
+    expect(await checkText(history(1, 2))).toMatch(/^true/);
+    expect(await checkText(history(3, 2))).toMatch(/^false/);
+    expect(await checkText(history(1, 1))).toMatch(/^false/);
+  },
+);

@@ -11,7 +11,7 @@ import { requestedCheckers } from '../check-names.ts';
 import type { CheckSettings } from '../walk-anomaly.ts';
 import type { CheckJob } from './check-types.ts';
 import { chooseModel, modelOfReadableKeys } from './choose-model.ts';
-import { completeResults, importForCheck } from './import/importer.ts';
+import { accountForOuterFields, completeResults, importForCheck } from './import/importer.ts';
 import {
   applyInitialValues,
   assumeLastReadsFinal,
@@ -90,7 +90,9 @@ function takeLiterally(read: ReadHistory, job: CheckJob, reading: Reading): Inte
   const normalized = isRaw(job, read.history)
     ? { history: read.history, split: false, notes: [] }
     : normalizeValues(read.history, job, reading);
-  const { history, initial, initials, notes } = applyInitialValues(job, normalized.history, true);
+  // Only a header that a reader has supplied, as for dbcop, can have fields beside it.
+  const outer = accountForOuterFields(read.outerFields ?? [], normalized.history, job, reading);
+  const { history, initial, initials, notes } = applyInitialValues(outer.job, outer.history, true);
   return {
     history,
     initial,
@@ -99,7 +101,7 @@ function takeLiterally(read: ReadHistory, job: CheckJob, reading: Reading): Inte
     request: withCausalModel(job.request, history),
     nilRead: job.request.nilRead ?? read.nilRead,
     split: normalized.split,
-    notes: [...read.notes, ...normalized.notes, ...notes],
+    notes: [...read.notes, ...normalized.notes, ...outer.notes, ...notes],
   };
 }
 

@@ -5,7 +5,11 @@ import { roleOf } from './field-roles.ts';
 /** A name and a value, in which maps are lists of pairs. */
 export type OuterField = readonly [name: string, value: Value];
 
-const STATE = '(?:register|counter|key)?(?:value|val|state|contents|count|balance|data|store)?s?';
+/** The name of an initial value that the text mentions where it may mean something else. It has no known role. */
+export const MENTIONED_INITIAL = 'mentioned-initial';
+
+const STATE =
+  '(?:register|counter|key)?(?:value|val|state|contents|count|balance|data|store|db|key)?s?';
 const INITIAL = new RegExp(`^(?:init|initial|initially|starting|start(?=..))${STATE}$`);
 const FINAL = new RegExp(`^(?:final|last(?=..)|end(?=..))${STATE}$`);
 /** Matches the words with which the names of a test's settings and statistics end. */

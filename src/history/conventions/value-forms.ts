@@ -39,6 +39,19 @@ export function withCasPair(event: Record<string, unknown>): Record<string, unkn
   return pair === undefined ? event : { ...event, value: pair };
 }
 
+/** Moves the two values of a compare-and-set from fields such as `from` and `to` to its value. Returns whether it had them. */
+export function moveCasFields(event: Record<string, unknown>): boolean {
+  if ((event['value'] ?? null) !== null || !mayBeCas(event['f'])) return false;
+  const fields = Object.entries(event).filter(
+    ([name]) => name !== 'value' && (EXPECTED_VALUE_FIELD.test(name) || NEW_VALUE_FIELD.test(name)),
+  );
+  const pair = casPair(fields);
+  if (pair === undefined) return false;
+  for (const [name] of fields) delete event[name];
+  event['value'] = pair;
+  return true;
+}
+
 const LOWER_CASE = 0x20;
 const LETTER_C = 0x63;
 

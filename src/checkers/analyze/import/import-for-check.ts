@@ -22,7 +22,7 @@ import { withRawChecker } from './default-checkers.ts';
 import { chooseFinalCounts } from './final-counts.ts';
 import { withConditions, withOutcomes } from './interpret-operations.ts';
 import { accountForMicroFields } from './micro-fields.ts';
-import { accountForOuterFields } from './outer-fields.ts';
+import { accountForOuterFields, listOuterFields } from './outer-fields.ts';
 import { type NormalizedHistory, normalizeHistory } from './normalize-history.ts';
 import { normalizeOperations } from './normalize-operations.ts';
 import { chooseReadArguments } from './read-arguments.ts';
@@ -74,6 +74,7 @@ export function interpretOperations(
     reading,
     initial: job.initials ?? job.request.initial,
   };
+  const outerFields = listOuterFields(read);
   const raw = withRawChecker(accountForMicroFields(read.history, reading), job);
   const keepsValues = isRaw(job, raw.history);
   const isCustom = options.custom !== undefined;
@@ -90,7 +91,7 @@ export function interpretOperations(
   // With `--independent no`, the user states that every read returns the one object.
   const readsWholeObject = isLiteral || job.independent === 'no' || isCheckNamed(job, conditioned);
   const history = readsWholeObject ? conditioned : chooseReadArguments(conditioned, reading);
-  const outer = accountForOuterFields(read.outerFields ?? [], history, job, reading);
+  const outer = accountForOuterFields(outerFields, history, job, reading);
   const initialized = applyInitialValues(outer.job, outer.history, false);
   const chosen =
     keepsValues || options.custom === 'model'

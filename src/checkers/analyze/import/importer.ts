@@ -29,3 +29,4 @@ export function importRegisters(source: History, { model }: CheckRequest): Histo
 export function hasNilPlaceholders(history: History): boolean {
   return withoutNilPlaceholders(history) !== undefined;
 }
+export { accountForOuterFields } from './outer-fields.ts';

@@ -9,12 +9,19 @@ import type { RecordSink } from '../../formats/record-sink.ts';
  */
 class InputRejected extends Error {}
 
-/** Returns a record sink that forwards notes to `note` and throws on any record, truncation or error. */
+/** Returns a record sink that forwards notes to `note` and throws on any record, outer field, truncation or error. */
 export function rejectingSink(note: (action: string) => void = () => {}): RecordSink {
   const reject = (): never => {
     throw new InputRejected();
   };
-  return { record: reject, truncated: reject, reject, note, markReadsHaveResults() {} };
+  return {
+    record: reject,
+    truncated: reject,
+    outerField: reject,
+    reject,
+    note,
+    markReadsHaveResults() {},
+  };
 }
 
 /** Runs `action`, and returns false if it was interrupted by a sink from `rejectingSink`. */

@@ -17,6 +17,7 @@ import {
   hasNestedMaps,
   isMicros,
   MICRO_OPERATION_NAMES,
+  moveCasFields,
   withCasPair,
 } from '../../conventions/value-forms.ts';
 import { CLIENT_FIELD_HINT, asConcurrentEvents, knownOrderNote } from '../rows/untimed.ts';
@@ -37,6 +38,8 @@ export class EventNormalizer {
   #deferred: LocatedRecord[] = [];
   readonly #processAssigner = new ProcessAssigner();
   #hasInvocations = false;
+  /** Whether an invocation had the values of a cas in fields of their own. Otherwise, such fields of a completion are results. */
+  #hasCasFields = false;
   /** Whether a transaction without a process has a field that may hold it. */
   #hasSpareField = false;
   /** The normalized form of each operation name that has occurred. */
@@ -62,6 +65,8 @@ export class EventNormalizer {
     const { type, f } = json;
     // Micro-operations are recognized by their form, whatever the name of their field.
     if (json['value'] === undefined) json['value'] = Object.values(json).find(isMicros);
+    if (type === 'invoke' || this.#hasCasFields)
+      this.#hasCasFields = moveCasFields(json) || this.#hasCasFields;
     for (const name in json)
       if (
         !EVENT_FIELDS.has(name) &&

@@ -68,6 +68,12 @@ export class Documents {
     this.#syntax.take(record, object.text, object.line);
   }
 
+  /** Consumes another object of a log. Most are messages, but one may state nothing but the initial value. */
+  skip(record: Json): void {
+    if (Object.keys(record).every((name) => outerRoleOf(name) === 'initial'))
+      this.#report([record]);
+  }
+
   /** With `isStrict`, a file without recognizable events must have them in some list, so that the error names its fields. */
   finish(isStrict: boolean): void {
     const [only, ...others] = this.#headers;

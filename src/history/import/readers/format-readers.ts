@@ -7,6 +7,7 @@ import { CsvEvents } from './csv-events.ts';
 import { EdnEvents } from './edn-events.ts';
 import type { ColumnMap } from '../rows/fields.ts';
 import { createJsonLinesReader } from '../../formats/json-lines.ts';
+import { jsonValue } from './json-events.ts';
 import { JsonObjects } from './json-objects.ts';
 import { readLists } from './list-rows.ts';
 import { LogEvents } from './log-events.ts';
@@ -75,7 +76,9 @@ function createExternalReader(
     case 'lists':
       return asWholeText((text) => readLists(text, parser, map));
     case 'dbcop':
-      return asWholeText((text) => readDbcop(text, parser));
+      return asWholeText((text) => {
+        for (const [name, x] of readDbcop(text, parser)) parser.outerField(name, jsonValue(x));
+      });
     case 'csv': {
       const table = new CsvEvents(parser, map);
       return {

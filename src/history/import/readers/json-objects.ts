@@ -279,6 +279,7 @@ export class JsonObjects {
     const record = this.#withClient(converted);
     if (!this.#amongText || this.#fields.isEvent(record)) this.#fields.record(record, text, line);
     else if (countKnownFields(Object.keys(record)) > 2) this.#skippedLines.push(line);
+    else this.#documents.skip(record);
   }
 
   /** In a list of lists of completed transactions that name no client, each list is the session of one client. */

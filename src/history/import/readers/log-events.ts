@@ -8,6 +8,7 @@ import { JsonObjects } from './json-objects.ts';
 import { jsonRecord } from './json-events.ts';
 import { LogClock } from './log-clock.ts';
 import type { NamedFields } from './named-fields.ts';
+import { findMentions } from './surrounding-text.ts';
 import { parseWord } from '../rows/printed.ts';
 import type { RecordSink } from '../../formats/record-sink.ts';
 import { isOperation } from '../../conventions/vocabulary.ts';
@@ -85,6 +86,7 @@ export class LogEvents {
       this.#fields.logged(record, text, this.#line);
       return this.#afterEvent();
     }
+    for (const field of findMentions(text)) this.#fields.sink.outerField?.(...field);
     const isObject = OBJECT_START.test(text);
     // A line that starts with a quote inside an unclosed JSON object belongs to that object, so it must not be parsed
     // as `name=value` pairs.

@@ -1,29 +1,9 @@
-/** Reads the text around a history of any format: Markdown fences, and the settings in the lines before the events. */
-import { type OuterField, outerRoleOf } from '../../conventions/outer-fields.ts';
+/** Reads the settings in the text around a history of any format. */
+import { MENTIONED_INITIAL, type OuterField, outerRoleOf } from '../../conventions/outer-fields.ts';
 import { countKnownFields } from '../rows/fields.ts';
 import { parseWord } from '../rows/printed.ts';
 import { parseList } from './csv-events.ts';
 import { jsonValue } from './json-events.ts';
-import { mayHoldEvents } from './sniff.ts';
-
-const FENCE = /^[ \t]*(?:```+[^`\n]*|~~~+[ \w]*\r?)$/m;
-
-export function hasFence(prefix: string): boolean {
-  return prefix.includes('\n') && FENCE.test(prefix);
-}
-
-/**
- * Blanks everything but the fenced blocks that hold events, which keeps the line numbers. If the text outside the fences
- * may hold events too, only the fences are blanked.
- */
-export function removeFences(text: string): string {
-  const parts = text.split(new RegExp(FENCE, 'm'));
-  const isHistory = parts.map(mayHoldEvents);
-  const hasOnlyBlocks = isHistory.includes(true) && isHistory.every((is, i) => !is || i % 2 === 1);
-  return parts
-    .map((part, i) => (isHistory[i] || !hasOnlyBlocks ? part : part.replaceAll(/[^\n]/g, '')))
-    .join('');
-}
 
 const PREAMBLE_LINES_MAX = 20;
 const COMMENT_START = /^\s*(?:#+(?![\w.]+\{)|;+|\/\/|--|\[[A-Z]+\])/;
@@ -34,7 +14,19 @@ const SETTING =
 /** Matches a setting in two cells of a table, or an initial value after a space. */
 const SETTING_ROW = /^\s*(?:([a-z][\w ]*)[,;\t]|(init\w*(?: value)?) )([^,;\s:=]+)[,;\s]*$/i;
 
-/** Returns the settings before the first event, other than metadata. In prose, only an initial value counts as one. */
+const MENTION =
+  /\binitial(?:ly|[ _-]?(?:value|state))?["']?(?: *[:=] *| (?:is |was |of )?)(-?\d+(?:\.\d+)?\b|"[^"\n]*"|\{[^{}\n]*\})/gi;
+
+/** Returns the initial values that a text mentions anywhere, as in `the initial value is 7`. */
+export function findMentions(text: string): OuterField[] {
+  if (!/initial/i.test(text)) return [];
+  return [...text.matchAll(MENTION)].map(([, x = '']) => [MENTIONED_INITIAL, parseSetting(x)]);
+}
+
+/**
+ * Returns the settings before the first event, other than metadata, and the mentions of an initial value. In prose, only an
+ * initial value counts as a setting.
+ */
 export function readPreamble(prefix: string): OuterField[] {
   const settings: [name: string, text: string][] = [];
   for (const line of prefix.split('\n', PREAMBLE_LINES_MAX)) {
@@ -49,13 +41,16 @@ export function readPreamble(prefix: string): OuterField[] {
     settings.push(...pairs.filter(([name]) => !/\w/.test(rest) || outerRoleOf(name) === 'initial'));
   }
   // A name that several lines have belongs to events whose fields are not known.
-  return [...Map.groupBy(settings, ([name]) => name)].flatMap(([name, [first, ...others]]) => {
-    const role = outerRoleOf(name);
-    const isSetting = role !== 'metadata' && (others.length === 0 || role === 'initial');
-    return isSetting
-      ? [first, ...others].map((each): OuterField => [name, parseSetting(each?.[1] ?? '')])
-      : [];
-  });
+  const fields = [...Map.groupBy(settings, ([name]) => name)].flatMap(
+    ([name, [first, ...others]]) => {
+      const role = outerRoleOf(name);
+      const isSetting = role !== 'metadata' && (others.length === 0 || role === 'initial');
+      return isSetting
+        ? [first, ...others].map((each): OuterField => [name, parseSetting(each?.[1] ?? '')])
+        : [];
+    },
+  );
+  return [...fields, ...findMentions(prefix)];
 }
 
 function parseSetting(text: string): OuterField[1] {

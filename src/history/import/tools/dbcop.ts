@@ -4,7 +4,7 @@
  */
 import { parseJson } from '../../exact-numbers.ts';
 import { isObject } from '../../../base/json.ts';
-import type { RecordSink } from '../../formats/record-sink.ts';
+import type { Json, RecordSink } from '../../formats/record-sink.ts';
 import { type Access, type SessionTxn, recordSessions } from './sessions.ts';
 
 /** Matches the start of a list of sessions up to the first field of its first transaction. */
@@ -18,9 +18,10 @@ export function isDbcop(prefix: string): boolean {
   );
 }
 
-/** Parses the whole text of a dbcop history. */
-export function readDbcop(text: string, sink: RecordSink): void {
-  const txns = parseSessions(text, sink).flatMap((session, s) =>
+/** Parses the whole text of a dbcop history, and returns the fields beside its sessions. */
+export function readDbcop(text: string, sink: RecordSink): [name: string, json: unknown][] {
+  const { sessions, outer } = parseDocument(text, sink);
+  const txns = sessions.flatMap((session, s) =>
     session.map((txn, t): SessionTxn => {
       const reject = (expected: string, found: unknown): never =>
         sink.reject(
@@ -41,17 +42,19 @@ export function readDbcop(text: string, sink: RecordSink): void {
     }),
   );
   recordSessions(txns, 'dbcop', sink);
+  // The sessions already start from 0, which they show as nil.
+  return Object.entries(outer).filter(([, x]) => x !== 0);
 }
 
-function parseSessions(text: string, sink: RecordSink): readonly (readonly unknown[])[] {
+function parseDocument(text: string, sink: RecordSink): { sessions: unknown[][]; outer: Json } {
   let json: unknown;
   try {
     json = parseJson(text);
   } catch (error) {
     return sink.reject(`invalid JSON: ${(error as Error).message}.`, text, 1);
   }
-  const sessions = isObject(json) ? json['data'] : json;
-  if (Array.isArray(sessions) && sessions.every(Array.isArray)) return sessions;
+  const { data: sessions, ...outer } = isObject(json) ? json : { data: json };
+  if (Array.isArray(sessions) && sessions.every(Array.isArray)) return { sessions, outer };
   return sink.reject("expected dbcop's list of sessions, each a list of transactions.", text, 1);
 }
 
