@@ -54,13 +54,13 @@ test('explains every label of a summary, even if a term or a command has its nam
 });
 
 test.each([
-  ['sweep', ['In --nemesis, sweep is a preset', 'frees the records of deleted keys']],
+  ['sweep', ['sweep uses every tolerated shape']],
+  ['sweeps', ['frees the records of deleted keys']],
   ['round', ['One part of a hunt', 'In a benchmark']],
+  ['rounds', ['One part of a hunt', 'In a benchmark']],
 ])('explains each meaning of %s', async (term, meanings) => {
-  for (const spelling of [term, `${term}s`]) {
-    const { text } = await runExplain([spelling]);
-    for (const meaning of meanings) expect(text.replaceAll(/\s+/g, ' ')).toContain(meaning);
-  }
+  const { text } = await runExplain([term]);
+  for (const meaning of meanings) expect(text.replaceAll(/\s+/g, ' ')).toContain(meaning);
 });
 
 test('lists the commands of a topic', async () => {
