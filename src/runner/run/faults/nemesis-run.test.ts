@@ -12,6 +12,7 @@ import {
 import { withSequence, withTrigger } from '../../../nemesis/timing-access.ts';
 import type { HistoryEvent, NemesisEvent } from '../../../history/event.ts';
 import { addUpgradeSteps } from '../../../nemesis/schedules/upgrade-schedule.ts';
+import type { System, SystemDisks } from '../../../cluster/system.ts';
 import type { NodeInfo } from '../../../cluster/target/node-info.ts';
 import { NemesisRun } from './nemesis-run.ts';
 
@@ -32,6 +33,10 @@ const STILL_ON: Partial<FaultReport> = { bitten: false, left: true, error: 'it i
 
 /** Builds a system in virtual time whose first `stuck` attempts to heal a fault fail. */
 function createFixture(stuck: number, ...faults: readonly Fault[]) {
+  return createFixtureWith({}, stuck, faults);
+}
+
+function createFixtureWith(more: Partial<System>, stuck: number, faults: readonly Fault[]) {
   let now = 0;
   let timers: { ns: number; fn: () => void }[] = [];
   const undos: number[] = [];
@@ -49,6 +54,7 @@ function createFixture(stuck: number, ...faults: readonly Fault[]) {
       undos.push(now);
       done(undos.length <= stuck ? { ...base, ...STILL_ON } : base);
     },
+    ...more,
   };
   const events: string[] = [];
   const recorder = {
@@ -368,4 +374,57 @@ test('a fault passes all of its waits in their order', () => {
     system.at(ns, () => succeed(run, 'write', node));
   untilIdle();
   expect(run.records).toMatchObject([{ nodes: ['n2'], startNs: 5e9, startedBy: 'operation' }]);
+});
+
+const KILL: Fault = { ...CUT, kind: 'kill', links: [] };
+
+/** The disks stop their node at once, or after `until` has resolved. */
+function createDisks(until?: Promise<unknown>): SystemDisks {
+  return {
+    serves: async () => true,
+    async request(_, { op }) {
+      if (op !== 'await-breakpoint') return { counters: {} };
+      await until;
+      return { counters: {}, detail: 'sync of log' };
+    },
+  };
+}
+
+test.each([
+  [undefined, [{ startNs: 4e9, startedBy: 'step' }]],
+  ['n2 has not rejoined', []],
+])(
+  'a crash at a disk operation waits for a dynamic quorum (problem: %s)',
+  async (problem, started) => {
+    const waits: Waits = [
+      { type: 'recovered', timeoutNs: 9e9 },
+      { type: 'disk-operation', at: {} },
+    ];
+    const settled: System['settled'] = (_, done) => void system.at(4e9, () => done(problem));
+    const more = { disks: createDisks(), settled };
+    const { run, system, untilIdle } = createFixtureWith(more, 0, script({ ...KILL, waits }));
+    run.start();
+    while (untilIdle() === 0) await setImmediate();
+    expect(run.records.filter(({ startNs }) => startNs !== undefined)).toMatchObject(started);
+  },
+);
+
+test('a crash in a recovery interrupts its maintenance operation', async () => {
+  const called = Promise.withResolvers<string>();
+  const second: Fault = {
+    ...KILL,
+    atNs: 2e9,
+    waits: [{ type: 'disk-operation', at: { inRecovery: true } }],
+    during: [{ type: 'maintenance', name: 'compact' }],
+  };
+  const more: Partial<System> = {
+    disks: createDisks(called.promise),
+    maintain: async (node, name) => called.resolve(`${name} on ${node}`),
+  };
+  const faults = numberFaults([KILL, second].map((fault) => withSequence(fault, 2)));
+  const { run, untilIdle } = createFixtureWith(more, 0, faults);
+  run.start();
+  while (untilIdle() === 0) await setImmediate();
+  expect(await called.promise).toBe('compact on n1');
+  expect(run.records[1]).toMatchObject({ startedBy: 'step', maintenance: { succeeded: 1 } });
 });
