@@ -1,13 +1,21 @@
 /** Draws a schedule: the phases and the user's nemeses produce the faults, and the same steps then finish them all. */
 import type { OpName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
-import { type Fault, numberFaults, type Schedule, sortByStart } from '../fault.ts';
+import {
+  type Fault,
+  HANDOVER_SEQUENCE,
+  numberFaults,
+  type Schedule,
+  sortByStart,
+} from '../fault.ts';
 import {
   findRecoveryNs,
+  findSequence,
   findTrigger,
   findWait,
   isCompanion,
   withMaintenance,
+  withSequence,
   withTrigger,
 } from '../timing-access.ts';
 import type { Nemesis } from '../custom-schedule.ts';
@@ -29,7 +37,7 @@ export function drawSchedule(random: Random, spec: ScheduleSpec): Omit<Schedule,
   const { system, upgrade } = spec;
   const { first, later, ...rest } = drawPhases(random, spec);
   let faults = addMaintenance(random.split('maintenance'), later, spec.maintenance);
-  faults = [...damageOneMinority(faults), ...drawCustom(random.split('faults'), spec)];
+  faults = drawCustom(random.split('faults'), spec).reduce(addCustom, damageOneMinority(faults));
   const shortensGaps = system.durable && system.intervalNs === undefined;
   if (spec.adaptive) faults = makeAdaptive(random.split('adaptive'), faults, shortensGaps);
   faults = sortByStart([...first, ...faults.map((fault) => awaitOperation(fault, spec))]);
@@ -57,15 +65,28 @@ function addMaintenance(
   });
 }
 
-function drawCustom(random: Random, spec: ScheduleSpec): Fault[] {
+function drawCustom(random: Random, spec: ScheduleSpec): Fault[][] {
   const { nemeses, durationNs = DEFAULT_SCHEDULE_NS } = spec;
   const { nodes, services, intervalNs } = spec.system;
-  return nemeses.flatMap((nemesis) => {
+  return nemeses.map((nemesis) => {
     const source = random.split(`nemesis ${nemesis.name}`);
     return sortByStart(
       nemesis.schedule(source, services?.aimed ?? nodes, { durationNs, intervalNs }),
     );
   });
+}
+
+/** Raises the sequence numbers of a user's faults above those in use, so that unrelated faults do not wait for each other. */
+function addCustom(faults: readonly Fault[], custom: readonly Fault[]): Fault[] {
+  const last = listSequences(faults).reduce((a, b) => Math.max(a, b), HANDOVER_SEQUENCE);
+  const offset = listSequences(custom).reduce((most, each) => Math.max(most, last + 1 - each), 0);
+  const renumber = (fault: Fault): Fault =>
+    fault.due.type === 'time' ? fault : withSequence(fault, fault.due.sequence + offset);
+  return [...faults, ...custom.map(renumber)];
+}
+
+function listSequences(faults: readonly Fault[]): number[] {
+  return faults.flatMap((fault) => findSequence(fault) ?? []);
 }
 
 /** Implements `--nemesis-after`. A fault that waits for its disk or for another fault keeps that trigger. */

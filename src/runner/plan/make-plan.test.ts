@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { UserError } from '../../base/user-error.ts';
 import type { Workload } from '../clients/workload.ts';
-import { FAULT_KINDS, scheduleEndNs } from '../../nemesis/fault.ts';
-import { withTrigger } from '../../nemesis/timing-access.ts';
+import { type Fault, FAULT_KINDS, HANDOVER_SEQUENCE, scheduleEndNs } from '../../nemesis/fault.ts';
+import { findSequence, withTrigger } from '../../nemesis/timing-access.ts';
 import type { Nemesis } from '../../nemesis/custom-schedule.ts';
 import { guardNemesis } from '../setup/guard-nemesis.ts';
 import store from '../../kv/target.ts';
@@ -218,6 +218,33 @@ describe('a plan', () => {
     const both = plan({ nemesis: ['partition,./mine.ts'] }, { nemeses });
     expect(both.faults.map(({ id }) => id)).toEqual(both.faults.map((_, i) => i + 1));
     expect(both.faults.length).toBeGreaterThan(5);
+  });
+
+  test.each([-1, 0, 1, 2])('shares the sequence %d of a file with no other faults', (sequence) => {
+    const define = (name: string, node: string): [string, Nemesis<Fault>] => {
+      const pause = { id: 0, kind: 'pause', shape: 'one', links: [], params: {} } as const;
+      const faults = [sequence, sequence, sequence + 1].map((each, i) => ({
+        ...pause,
+        nodes: [node],
+        atNs: (i + 1) * 1e9,
+        forNs: 1e8,
+        sequence: each,
+      }));
+      return [name, guardNemesis({ name, schedule: () => faults }, name)];
+    };
+    const nemeses = new Map([define('./a.ts', 'n1'), define('./b.ts', 'n2')]);
+    const { faults } = plan({ nemesis: ['partition,./a.ts,./b.ts'] }, { nemeses });
+    const custom = [...Map.groupBy(faults, findSequence)].filter(([, own]) =>
+      own.some(({ kind }) => kind === 'pause'),
+    );
+    expect(custom.map(([, own]) => own.map(({ nodes }) => nodes[0]).join())).toEqual([
+      'n1,n1',
+      'n2,n2',
+      'n1',
+      'n2',
+    ]);
+    // The episodes would wait for the end of the handovers' sequence.
+    for (const [number] of custom) expect(number).toBeGreaterThan(HANDOVER_SEQUENCE);
   });
 });
 
