@@ -273,12 +273,12 @@ test('a suspension heals the active fault, and the postponed ones then run one a
 });
 
 const BUSY: Trigger = { type: 'busy', timeoutNs: 0 };
+const EPISODE: Episode = { type: 'episode', number: 1, action: 'catch-up' };
 const WHILE_LAGGING: Waits = [{ type: 'lagging' }, BUSY];
 
 function script(...faults: readonly Partial<Fault>[]): Fault[] {
-  const part: Episode = { type: 'episode', number: 1, action: 'catch-up' };
   return numberFaults(
-    faults.map((fault) => withSequence({ ...CUT, waits: [BUSY], part, ...fault }, 2)),
+    faults.map((fault) => withSequence({ ...CUT, waits: [BUSY], part: EPISODE, ...fault }, 2)),
   );
 }
 
@@ -390,23 +390,29 @@ function createDisks(until?: Promise<unknown>): SystemDisks {
   };
 }
 
-test.each([
-  [undefined, [{ startNs: 4e9, startedBy: 'step' }]],
-  ['n2 has not rejoined', []],
-])(
-  'a crash at a disk operation waits for a dynamic quorum (problem: %s)',
-  async (problem, started) => {
-    const waits: Waits = [
-      { type: 'recovered', timeoutNs: 9e9 },
-      { type: 'disk-operation', at: {} },
-    ];
-    const settled: System['settled'] = (_, done) => void system.at(4e9, () => done(problem));
-    const more = { disks: createDisks(), settled };
-    const { run, system, untilIdle } = createFixtureWith(more, 0, script({ ...KILL, waits }));
-    run.start();
-    while (untilIdle() === 0) await setImmediate();
-    expect(run.records.filter(({ startNs }) => startNs !== undefined)).toMatchObject(started);
-  },
+/** Returns the faults that start if the system reports after 4 s that it has settled, or has this problem. */
+async function listStarted(problem: string | undefined, part: Fault['part']): Promise<object[]> {
+  const waits: Waits = [
+    { type: 'recovered', timeoutNs: 9e9 },
+    { type: 'disk-operation', at: {} },
+  ];
+  const settled: System['settled'] = (_, done) => void system.at(4e9, () => done(problem));
+  const more = { disks: createDisks(), settled };
+  const { run, system, untilIdle } = createFixtureWith(more, 0, [{ ...KILL, waits, part }]);
+  run.start();
+  while (untilIdle() === 0) await setImmediate();
+  return run.records.filter(({ startNs }) => startNs !== undefined);
+}
+
+test('a crash at a disk operation waits for a dynamic quorum', async () => {
+  expect(await listStarted(undefined, EPISODE)).toMatchObject([
+    { startNs: 4e9, startedBy: 'step' },
+  ]);
+});
+
+test.each([EPISODE, undefined])(
+  'a system that has not recovered gets neither the fault of %j nor a retry',
+  async (part) => expect(await listStarted('n2 has not rejoined', part)).toEqual([]),
 );
 
 test('a crash in a recovery interrupts its maintenance operation', async () => {

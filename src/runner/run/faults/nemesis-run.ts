@@ -127,12 +127,11 @@ export class NemesisRun {
   #fromNs = 0;
   #stopped = false;
   #isLoadOver = false;
-  #isUnsettled = false;
   /** The number of current suspensions. It is undefined until the first one. */
   #suspensions: number | undefined;
   #done = false;
   /** Whether the ineffective kinds have already been retried. */
-  #retried: boolean;
+  #mayRetry: boolean;
   /** The detector of the active fault. It ends when another fault starts, because that may restart or add a node. */
   #watch: { readonly entry: FaultState; readonly detect: MissDetector } | undefined;
 
@@ -141,7 +140,7 @@ export class NemesisRun {
     this.#options = options;
     this.#timers = new TimerSet(system);
     this.#isAdaptive = faults.some(({ end }) => end.type === 'reaction');
-    this.#retried = options.retries === false;
+    this.#mayRetry = options.retries !== false;
     this.#outlivesRun = system.infos?.[0]?.service?.existing === true;
     this.#reactions = new Reactions(system);
     this.#moments = new FaultMoments(system, faults, options.earlierSteps);
@@ -165,8 +164,10 @@ export class NemesisRun {
       },
       dropEpisodes: (entry, reason) => {
         entry.error = redact(`the episodes ended early, because ${reason}`);
-        this.#isUnsettled = true;
+        // A retry does not wait for the system, and would be as dangerous as this fault.
+        this.#mayRetry = false;
         this.#expireEpisodes();
+        this.#context.skip(entry);
       },
       wait: (entry, reason) => this.#wait(entry, reason),
       nowNs: () => this.#now(),
@@ -501,7 +502,7 @@ export class NemesisRun {
         this.#cutShort(entry, 'schedule');
     const allFinished = table.everyUnfinished(({ state }) => this.#stopped && state === 'planned');
     if (!allFinished || this.#done) return;
-    if (!this.#stopped && !this.#retried && this.#scheduleRetries()) return;
+    if (!this.#stopped && this.#mayRetry && this.#scheduleRetries()) return;
     this.#done = true;
     this.#moments.steps?.stop();
     this.coverage?.finish();
@@ -510,10 +511,10 @@ export class NemesisRun {
 
   /** Schedules one retry for each kind and each failover test that never took effect, and returns whether there is any. */
   #scheduleRetries(): boolean {
-    this.#retried = true;
+    this.#mayRetry = false;
     const { records } = this;
     // The end of the load also leaves out the episodes on which the verdict relies.
-    const unreached = this.#isUnsettled ? [] : this.#table.entries.filter(isUnreached);
+    const unreached = this.#table.entries.filter(isUnreached);
     const faults = [...records, ...unreached].map(({ fault }) => fault);
     const ineffective = findMissingFaults(requireKinds(faults), listEffects(records));
     let atNs = this.#now();
