@@ -245,7 +245,7 @@ guest, exact replay
 The virtual machine in which --exact runs a real cluster. Its execution is deterministic, so a replay from its snapshot repeats the run exactly.
 hermes fuzz --target etcd --exact
 
-handover, handovers, scripted handover, scripted handovers
+handover, handovers, scripted handover, scripted handovers, moving partitions
 A partition that lasts only until the connected majority has served an update and a read. The next one then cuts off other nodes, without healing the network in between. A run begins with handovers, because most replication bugs need several changes of leader while the logs differ. Scripted handovers also interrupt elections. Episodes of random faults follow them.
 handovers    9 to a new majority that then served an update and a read
 
