@@ -14,6 +14,7 @@ import { DEFAULT_SCHEDULE_NS } from '../../nemesis/schedules/phases.ts';
 import { drawSchedule } from '../../nemesis/schedules/pipeline.ts';
 import type { UpgradeOptions } from '../../nemesis/schedules/upgrade-schedule.ts';
 import { type RequiredFault, requireKinds } from '../requirements/required-faults.ts';
+import { listCustomNemeses } from './custom-nemeses.ts';
 import { type FaultSet, selectFaults, selectToleratedFaults } from './fault-set.ts';
 import { classifyWords, type NemesisWords } from './nemesis-words.ts';
 import { listAddedFaults } from './plan-added-faults.ts';
@@ -70,7 +71,7 @@ export function planNemesis(request: PlanRequest, planning: FaultPlanning): Draw
     steps: typeof third === 'string' ? undefined : third,
     durationNs: estimateWorkloadNs(request, clients),
     regionScale: regionTimeScale(context.regions),
-    nemeses: others.flatMap((word) => context.nemeses.get(word) ?? []),
+    nemeses: listCustomNemeses(others, context),
     adaptive: request.adaptive === true,
     after: planTrigger(request, context),
     upgrade,

@@ -49,7 +49,9 @@ test.each([
   [{ atStep: { step: 1 } }, '"step" of the atStep must be a string.'],
   [{ kind: 'kil' }, 'Did you mean kill?'],
   [{ after: 'write', atStep: {} }, 'cannot have both "after" and "atStep"'],
-  [{ preemptsAfterNs: 1 }, 'requires a "sequence"'],
+  [{ preemptsAfterNs: 1 }, '"preemptsAfterNs" requires a "sequence"'],
+  [{ atStep: { inRecovery: true } }, '"inRecovery" requires a "sequence"'],
+  [{ atStep: {}, nodes: 'leader' }, '"atStep" requires the name of the node'],
 ])('a fault with %j is rejected', (members, text) => {
   expect(explain(members)).toContain(text);
 });

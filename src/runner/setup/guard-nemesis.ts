@@ -101,7 +101,7 @@ function requireMembers(value: object, members: Members, source: string, kind: s
 }
 
 function rejectConflicts(
-  { after, atStep, sequence, preemptsAfterNs }: FaultSpec,
+  { nodes, after, atStep, sequence, preemptsAfterNs }: FaultSpec,
   source: string,
 ): void {
   if (after !== undefined && atStep !== undefined)
@@ -109,10 +109,15 @@ function rejectConflicts(
       `${source}: a fault cannot have both "after" and "atStep".`,
       'Remove one of them.',
     );
-  if (preemptsAfterNs !== undefined && sequence === undefined)
+  if (atStep !== undefined && (nodes === 'leader' || nodes.length === 0))
     throw new UserError(
-      `${source}: "preemptsAfterNs" requires a "sequence".`,
-      'Give this fault and the one that it preempts the same sequence number.',
+      `${source}: "atStep" requires the name of the node whose disk it watches.`,
+      "For example: nodes: ['n1']",
+    );
+  if (sequence === undefined && (preemptsAfterNs !== undefined || atStep?.inRecovery))
+    throw new UserError(
+      `${source}: "${preemptsAfterNs === undefined ? 'inRecovery' : 'preemptsAfterNs'}" requires a "sequence".`,
+      'Give this fault and the previous one the same sequence number.',
     );
 }
 
