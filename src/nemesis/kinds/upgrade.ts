@@ -1,6 +1,6 @@
 /**
- * One step of a rolling upgrade: a node shuts down gracefully, and starts again on its data with the new build. The kind
- * has no shapes, because `--upgrade-to` plans its steps and `--nemesis` never draws one.
+ * The upgrade of one node: it shuts down gracefully, and starts again on its data with the new build. The kind
+ * has no shapes, because `--upgrade-to` plans its faults and `--nemesis` never draws one.
  */
 import type { FaultKindSpec } from '../kind.ts';
 import { shutDownNodes } from './restart.ts';

@@ -51,7 +51,7 @@ const MIN_EPISODE_FAILOVERS = 4;
 /** A kind that only episodes inject gets this many failovers, but the handovers keep half of the time. */
 const RESERVED_FAILOVERS = 2;
 /** The sequences of crashes at disk operations in a run that also has episodes. */
-const STEP_CHAINS = 3;
+const CRASH_SEQUENCES = 3;
 
 export function drawPhases(random: Random, phases: Phases): DrawnPhases {
   const { durationNs, regionScale, system, handovers, episodes, steps } = phases;
@@ -103,7 +103,7 @@ function drawEpisodes(
   const inserted =
     steps === undefined
       ? []
-      : Array.from({ length: STEP_CHAINS }, () => drawCrashSequence(source, steps, system));
+      : Array.from({ length: CRASH_SEQUENCES }, () => drawCrashSequence(source, steps, system));
   const plan = { choices, required, inserted, fromNs, lengthNs, isLimited };
   return buildEpisodes(random.split('episodes'), plan, system);
 }

@@ -21,7 +21,7 @@ import {
 import type { Nemesis } from '../custom-schedule.ts';
 import { makeAdaptive } from './adaptive-schedule.ts';
 import { DEFAULT_SCHEDULE_NS, drawPhases, type Phases } from './phases.ts';
-import { addUpgradeSteps, type UpgradeOptions } from './upgrade-schedule.ts';
+import { addUpgrades, type UpgradeOptions } from './upgrade-schedule.ts';
 
 export interface ScheduleSpec extends Phases {
   readonly nemeses: readonly Nemesis<Fault>[];
@@ -41,7 +41,7 @@ export function drawSchedule(random: Random, spec: ScheduleSpec): Omit<Schedule,
   const shortensGaps = system.durable && system.intervalNs === undefined;
   if (spec.adaptive) faults = makeAdaptive(random.split('adaptive'), faults, shortensGaps);
   faults = sortByStart([...first, ...faults.map((fault) => awaitOperation(fault, spec))]);
-  if (upgrade !== undefined) faults = addUpgradeSteps(faults, upgrade);
+  if (upgrade !== undefined) faults = addUpgrades(faults, upgrade);
   return { ...rest, faults: numberFaults(faults) };
 }
 

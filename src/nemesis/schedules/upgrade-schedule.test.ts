@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { planSeeds } from '../../runner/plan/make-plan.case.ts';
 import { numberFaults } from '../fault.ts';
-import { addUpgradeSteps } from './upgrade-schedule.ts';
+import { addUpgrades } from './upgrade-schedule.ts';
 
 const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'];
 
@@ -12,7 +12,7 @@ test('upgrades each node once, keeps every fault in order, and overlaps nothing'
   for (const [seed, drawn] of plans.entries()) {
     const faults = drawn.faults.slice(0, seed % 12);
     const nodes = NODES.slice(seed % 5);
-    const schedule = numberFaults(addUpgradeSteps(faults, { nodes }));
+    const schedule = numberFaults(addUpgrades(faults, { nodes }));
     const steps = schedule.filter(({ kind }) => kind === 'upgrade');
     expect(steps.flatMap((step) => step.nodes)).toEqual(nodes);
     expect(schedule.filter((fault) => !steps.includes(fault))).toMatchObject(

@@ -8,7 +8,7 @@ export interface UpgradeOptions {
   /** The nodes, in the order of their upgrades. */
   readonly nodes: readonly NodeName[];
   readonly failoverMs?: number | undefined;
-  /** Whether the steps trade nodes during the run so that the leader comes last, because faults can change the leader. */
+  /** Whether the upgrades trade nodes during the run so that the leader comes last, because faults can change the leader. */
   readonly leaderLast?: boolean;
 }
 
@@ -18,19 +18,19 @@ const MIN_GAP_NS = 500e6;
 const DOWN_NS = 300e6;
 /** How long a new build must keep running at least. One that cannot read the old data usually exits sooner. */
 const MIN_WATCH_MS = 2_000;
-/** A step waits for the clients to be served again after the previous fault. */
+/** An upgrade waits for the clients to be served again after the previous fault. */
 const AFTER_RECOVERY: Due = { type: 'after', sequence: 0, recoveryNs: 10e9 };
 
 /**
- * Returns the faults and one step for each node, as a single sequence. A step takes as long as the node needs to
- * recover, and a fault that overlapped it could remove the quorum. Most faults lie between the steps, where the cluster
+ * Returns the faults and one upgrade for each node, as a single sequence. An upgrade takes as long as the node needs to
+ * recover, and a fault that overlapped it could remove the quorum. Most faults lie between the upgrades, where the cluster
  * runs both builds.
  */
-export function addUpgradeSteps(
+export function addUpgrades(
   faults: readonly Fault[],
   { nodes, failoverMs = 0, leaderLast }: UpgradeOptions,
 ): Fault[] {
-  const steps = nodes.map((node): Fault => ({
+  const upgrades = nodes.map((node): Fault => ({
     ...ON_SCHEDULE,
     id: 0,
     kind: 'upgrade',
@@ -43,12 +43,15 @@ export function addUpgradeSteps(
     due: AFTER_RECOVERY,
     waits: leaderLast && nodes.length > 1 ? [{ type: 'follower' }] : [],
   }));
-  // One fault follows the last step, if there are enough.
+  // One fault follows the last upgrade, if there are enough.
   const mixed =
     nodes.length > 1 && faults.length >= nodes.length ? faults.length - 1 : faults.length;
-  const stepBefore = (i: number): number =>
+  const findPreceding = (i: number): number =>
     i >= mixed ? nodes.length - 1 : Math.floor((i * (nodes.length - 1)) / mixed);
-  const order = steps.flatMap((step, k) => [step, ...faults.filter((_, i) => stepBefore(i) === k)]);
+  const order = upgrades.flatMap((upgrade, k) => [
+    upgrade,
+    ...faults.filter((_, i) => findPreceding(i) === k),
+  ]);
   return toSequence(order, faults, MIN_GAP_NS);
 }
 

@@ -97,7 +97,7 @@ export interface Example {
   readonly repeated?: boolean;
   /** With `--exact`, whether a replay of the run was identical, or null if there was none. */
   readonly exact?: boolean | null;
-  /** If a schedule of the application's steps failed, the lines that show it. */
+  /** If an experiment on the application's steps failed, the lines that show it. */
   readonly steps?: readonly string[];
 }
 
@@ -168,7 +168,7 @@ export interface Coverage {
   readonly clusterMs?: number;
   /** For each assertion and command of a test suite, the number of runs that reached or completed it. */
   readonly reached?: Readonly<Record<string, number>>;
-  /** What the schedules of an application's steps covered and left out, as lines. */
+  /** What the experiments on an application's steps covered and left out, as lines. */
   readonly steps?: readonly string[];
   /** How often each disk operation was seen, and how often a node was crashed before it, if any run waited for one. */
   readonly diskSteps?: DiskCoverage;

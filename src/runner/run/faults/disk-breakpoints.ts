@@ -16,7 +16,7 @@ import {
 } from '../../../nemesis/disk-coverage.ts';
 
 /** How long a fault waits for an operation of a running node. */
-const STEP_TIMEOUT_MS = MAX_BREAKPOINT_DELAY_MS + 1000;
+const OPERATION_TIMEOUT_MS = MAX_BREAKPOINT_DELAY_MS + 1000;
 const RECOVERY_TIMEOUT_MS = 30_000;
 /** A node serves before it has caught up and its clients have ended their backoff, so its recovery lasts this much longer. */
 const CATCH_UP_MS = 800;
@@ -27,7 +27,7 @@ interface Period {
   readonly phase: DiskPhase;
   /** Resolves when a recovery has ended. */
   ended?: Promise<void>;
-  steps?: readonly string[];
+  operations?: readonly string[];
 }
 
 export class DiskBreakpoints {
@@ -73,9 +73,9 @@ export class DiskBreakpoints {
   }
 
   /** Resolves with the operation before which the node has stopped, or with undefined if it took no such operation in this phase. */
-  async awaitStep(node: NodeName, waitNs = 0): Promise<string | undefined> {
+  async awaitOperation(node: NodeName, waitNs = 0): Promise<string | undefined> {
     const period = this.#periods.get(node);
-    const usualMs = period?.phase === 'recovery' ? RECOVERY_TIMEOUT_MS : STEP_TIMEOUT_MS;
+    const usualMs = period?.phase === 'recovery' ? RECOVERY_TIMEOUT_MS : OPERATION_TIMEOUT_MS;
     const timeoutMs = Math.max(usualMs, Math.round(waitNs / 1e6));
     const { detail } = await this.#request(node, { op: 'await-breakpoint', timeoutMs });
     if (period === undefined || this.#periods.get(node) !== period) return undefined;
@@ -124,8 +124,9 @@ export class DiskBreakpoints {
     if (!isCancelled()) await sleep(CATCH_UP_MS);
     if (isCancelled()) return;
     void this.disarm(node).then(() => {
-      const { steps = [] } = period;
-      this.#usual = this.#usual?.filter((operation) => steps.includes(operation)) ?? steps;
+      const { operations = [] } = period;
+      this.#usual =
+        this.#usual?.filter((operation) => operations.includes(operation)) ?? operations;
     });
     this.#periods.set(node, { phase: 'running' });
   }
@@ -134,9 +135,9 @@ export class DiskBreakpoints {
     const period = this.#periods.get(node);
     if (period === undefined) return;
     const { counters } = await this.#request(node, request);
-    period.steps = Object.keys(counters);
-    const steps = Object.entries(counters).map(([operation, seen]) => [operation, { seen }]);
-    this.coverage = addDiskOperations(this.coverage, period.phase, Object.fromEntries(steps));
+    period.operations = Object.keys(counters);
+    const counts = Object.entries(counters).map(([operation, seen]) => [operation, { seen }]);
+    this.coverage = addDiskOperations(this.coverage, period.phase, Object.fromEntries(counts));
   }
 
   /** A request fails only if the disk is lost, which ends the run, or has no breakpoints, which makes the verdict unknown. */

@@ -19,8 +19,8 @@ import { DiskBreakpoints } from './disk-breakpoints.ts';
 type MomentSystem = Pick<System, 'nodes' | 'disks' | 'maintain'>;
 
 export class FaultMoments {
-  /** It is absent unless a fault waits for a step, and the system has disks. */
-  readonly steps: DiskBreakpoints | undefined;
+  /** It is absent unless a fault waits for a disk operation, and the system has disks. */
+  readonly breakpoints: DiskBreakpoints | undefined;
   readonly #system: MomentSystem;
   /** The faults whose breakpoint was set before the previous fault restarted their node. */
   readonly #armed = new Set<FaultState>();
@@ -28,7 +28,7 @@ export class FaultMoments {
   constructor(system: MomentSystem, faults: readonly Fault[], earlier: DiskCoverage | undefined) {
     this.#system = system;
     if (system.disks !== undefined && hasDiskTriggers(faults))
-      this.steps = new DiskBreakpoints(system.disks, JSON.stringify(faults), earlier);
+      this.breakpoints = new DiskBreakpoints(system.disks, JSON.stringify(faults), earlier);
   }
 
   /** Repeats the fault's maintenance operation, if it has one, until `isOver` returns true. */
@@ -42,26 +42,26 @@ export class FaultMoments {
     await repeatMaintenance(entry.maintenance, () => maintain(node, name), isOver, isInjected);
   }
 
-  /** Calls `begin` once the fault's node has stopped before a step. The node is released if the fault cannot start then. */
+  /** Calls `begin` once the fault's node has stopped before a disk operation. The node is released if the fault cannot start then. */
   async awaitDiskOperation(
     { at, timeoutNs, orSkip }: DiskOperationWait,
     entry: FaultState,
     { isOver, isPostponed }: Record<'isOver' | 'isPostponed', () => boolean>,
     begin: () => void,
   ): Promise<void> {
-    const { steps } = this;
+    const { breakpoints } = this;
     const [node] = entry.nodes;
-    if (steps === undefined || node === undefined) return begin();
+    if (breakpoints === undefined || node === undefined) return begin();
     if (this.#armed.has(entry)) void this.maintain(entry, isOver);
     else {
       if (orSkip) return begin();
-      await steps.awaitRecoveries();
+      await breakpoints.awaitRecoveries();
       await this.maintain(entry, isOver);
-      await steps.disarm(node);
-      await steps.arm(node, at);
+      await breakpoints.disarm(node);
+      await breakpoints.arm(node, at);
     }
-    const step = await steps.awaitStep(node, timeoutNs);
-    if (isOver() || isPostponed()) void steps.disarm(node);
+    const step = await breakpoints.awaitOperation(node, timeoutNs);
+    if (isOver() || isPostponed()) void breakpoints.disarm(node);
     else entry.step = step;
     if (!isOver()) begin();
   }
@@ -74,8 +74,8 @@ export class FaultMoments {
     done: (report: FaultReport) => void,
   ): void {
     const { fault, nodes, step } = entry;
-    const { steps } = this;
-    if (steps === undefined) return inject(fault, done);
+    const { breakpoints } = this;
+    if (breakpoints === undefined) return inject(fault, done);
     // A node that stops at a disk operation of its recovery never responds.
     const hasBreakpoint = findRecoveryBreakpoint(entry, next) !== undefined;
     inject(hasBreakpoint ? withHealing(fault, { awaitsRestart: false }) : fault, (report) => {
@@ -84,20 +84,21 @@ export class FaultMoments {
       const trapped = findWait(fault, 'disk-operation') ? nodes : [];
       const updates = [...new Set([...trapped, ...killed])].map((node, i) =>
         killed.includes(node)
-          ? steps.onCrash(node, i === 0 ? step : undefined)
-          : steps.disarm(node),
+          ? breakpoints.onCrash(node, i === 0 ? step : undefined)
+          : breakpoints.disarm(node),
       );
       // The breakpoints must be gone before the nodes restart.
       void Promise.all(updates).then(() => done(report));
     });
   }
 
-  /** Calls `heal`, after setting the breakpoint of the next fault if that waits for a step of the recovery. */
+  /** Calls `heal`, after setting the breakpoint of the next fault if that waits for a disk operation of the recovery. */
   beforeHealing(entry: FaultState, next: FaultState | undefined, heal: () => void): void {
     const breakpoint = findRecoveryBreakpoint(entry, next);
-    if (this.steps === undefined || next === undefined || breakpoint === undefined) return heal();
+    if (this.breakpoints === undefined || next === undefined || breakpoint === undefined)
+      return heal();
     this.#armed.add(next);
-    void this.steps.arm(next.nodes[0] as NodeName, breakpoint).then(heal);
+    void this.breakpoints.arm(next.nodes[0] as NodeName, breakpoint).then(heal);
   }
 }
 

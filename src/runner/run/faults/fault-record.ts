@@ -78,7 +78,7 @@ export interface FaultRecord {
   readonly servedCutOff?: true;
 }
 
-/** Formats a fault with the nodes, the links and the step that it actually affected. */
+/** Formats a fault with the nodes, the links and the disk operation that it actually affected. */
 export function formatFaultRecord(record: FaultRecord, allNodes: readonly NodeName[]): string {
   return formatFault(summarizeRecord(record), allNodes);
 }

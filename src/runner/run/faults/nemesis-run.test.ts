@@ -11,7 +11,7 @@ import {
 } from '../../../nemesis/timing.ts';
 import { withSequence, withTrigger } from '../../../nemesis/timing-access.ts';
 import type { HistoryEvent, NemesisEvent } from '../../../history/event.ts';
-import { addUpgradeSteps } from '../../../nemesis/schedules/upgrade-schedule.ts';
+import { addUpgrades } from '../../../nemesis/schedules/upgrade-schedule.ts';
 import type { System, SystemDisks } from '../../../cluster/system.ts';
 import type { NodeInfo } from '../../../cluster/target/node-info.ts';
 import { NemesisRun } from './nemesis-run.ts';
@@ -247,7 +247,7 @@ test.each([
   const run = new NemesisRun({
     system: { ...system, listLeaders: async () => remaining.splice(0, 1) },
     recorder: { nemesis: () => {} },
-    faults: numberFaults(addUpgradeSteps([], { nodes: ['n1', 'n2', 'n3'], leaderLast: true })),
+    faults: numberFaults(addUpgrades([], { nodes: ['n1', 'n2', 'n3'], leaderLast: true })),
     onDone: () => {},
   });
   run.start();

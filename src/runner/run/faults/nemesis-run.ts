@@ -187,7 +187,7 @@ export class NemesisRun {
 
   /** The disk operations of this run, if any fault waits for one. */
   get diskSteps(): DiskCoverage | undefined {
-    return this.#moments.steps?.coverage;
+    return this.#moments.breakpoints?.coverage;
   }
 
   get records(): readonly FaultRecord[] {
@@ -242,7 +242,7 @@ export class NemesisRun {
     const { entries } = this.#table;
     if (fromNs > 0) for (const entry of entries) entry.fault = delayFault(entry.fault, fromNs);
     this.#gate.start();
-    this.#moments.steps?.start(entries.flatMap(({ nodes }) => nodes));
+    this.#moments.breakpoints?.start(entries.flatMap(({ nodes }) => nodes));
     this.#sequences.start();
     for (const [deadlineNs, due] of Map.groupBy(entries, ({ fault }) => fault.deadlineNs))
       if (deadlineNs !== undefined) this.#at(deadlineNs, () => this.#expire(due));
@@ -293,7 +293,7 @@ export class NemesisRun {
   abandon(): void {
     this.#stopped = true;
     this.#done = true;
-    this.#moments.steps?.stop();
+    this.#moments.breakpoints?.stop();
     this.#timers.close();
   }
 
@@ -441,7 +441,7 @@ export class NemesisRun {
       entry.state = 'off';
       entry.stopNs = this.#now();
       this.#applyReport(entry, report);
-      for (const node of entry.nodes) this.#moments.steps?.onRestart(node);
+      for (const node of entry.nodes) this.#moments.breakpoints?.onRestart(node);
       this.#record('stop', entry);
       this.#options.onChange?.(entry, 'stop');
       if (this.#outlivesRun && (report.unrecovered === true || report.left === true)) {
@@ -504,7 +504,7 @@ export class NemesisRun {
     if (!allFinished || this.#done) return;
     if (!this.#stopped && this.#mayRetry && this.#scheduleRetries()) return;
     this.#done = true;
-    this.#moments.steps?.stop();
+    this.#moments.breakpoints?.stop();
     this.coverage?.finish();
     this.#options.onDone();
   }

@@ -155,7 +155,7 @@ export interface Results
   readonly fixedLeader?: true;
   /** The fault metrics, aggregated by kind. */
   readonly faultKinds: readonly KindAvailability[];
-  /** What the schedules of an application's steps have covered. */
+  /** What the experiments on an application's steps have covered. */
   readonly steps?: ExperimentCoverage;
   /** With `--nemesis steps`, how often each disk operation was seen, and how often a node was crashed before it. */
   readonly diskSteps?: DiskCoverage;
