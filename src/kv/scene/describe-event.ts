@@ -9,10 +9,10 @@ export function describeStep(events: readonly ShownEvent[]): string {
   const descriptions = rest.filter((event) => event.type !== 'send').map(describeEvent);
   if (first.type === 'send') sendEvents.unshift(first);
   else descriptions.unshift(describeEvent(first));
-  const kinds = [...new Set(sendEvents.map(({ kind }) => kind))].map((kind) => {
-    const to = sendEvents.filter((event) => event.kind === kind).map((event) => event.to);
-    return `${sendEvents[0]?.node} sends ${kind} to ${[...new Set(to)].join(' ')}`;
-  });
+  const sends = Map.groupBy(sendEvents, ({ node, kind }) => `${node} sends ${kind}`);
+  const kinds = [...sends].map(
+    ([what, same]) => `${what} to ${[...new Set(same.map(({ to }) => to))].join(' ')}`,
+  );
   return [...descriptions, ...kinds].join('; ');
 }
 

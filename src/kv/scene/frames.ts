@@ -56,6 +56,7 @@ export class Frames {
   readonly #nodes = new Map<NodeName, NodeView>();
   readonly #flights = new Map<string, Flight>();
   #events: ShownEvent[] = [];
+  #hasActed = false;
 
   constructor({ script }: Pick<Protocol, 'script'>) {
     this.#quiet = { timers: script.quietTimers, messages: script.quietMessages };
@@ -68,13 +69,37 @@ export class Frames {
 
   /** Whether anything other than state changes has happened since the last frame. */
   get hasActed(): boolean {
-    return this.#events.some(({ type }) => type !== 'state' && type !== 'log');
+    return this.#hasActed;
   }
 
   /** Adds an event, unless it is background traffic such as a heartbeat. */
   take(event: ShownEvent): void {
-    if ('kind' in event && 'id' in event && this.#quiet.messages.includes(event.kind)) return;
-    if (event.type === 'timer' && this.#quiet.timers.includes(event.timer)) return;
+    if (this.#isQuiet(event)) return;
+    this.#hasActed ||= isAction(event);
+    this.#add(event);
+  }
+
+  /**
+   * Adds an effect that has waited for the disk, without making a step of it. A message joins the last frame, because the next one may
+   * already deliver it. Returns whether the effect is an action.
+   */
+  takeReleased(event: ShownEvent): boolean {
+    if (this.#isQuiet(event)) return false;
+    const last = this.all.at(-1);
+    if (event.type !== 'send' || last === undefined) this.#add(event);
+    else {
+      const flights = [...last.flights, this.#startFlight(event, this.all.length - 1)];
+      this.all[this.all.length - 1] = { ...last, events: [...last.events, event], flights };
+    }
+    return isAction(event);
+  }
+
+  #isQuiet(event: ShownEvent): boolean {
+    if (event.type === 'timer') return this.#quiet.timers.includes(event.timer);
+    return 'kind' in event && 'id' in event && this.#quiet.messages.includes(event.kind);
+  }
+
+  #add(event: ShownEvent): void {
     this.#events.push(event);
     this.#trackMessage(event);
     this.#updateNode(event);
@@ -91,10 +116,12 @@ export class Frames {
     });
   }
 
-  /** Discards the events so far but keeps the state of the nodes. */
+  /** Discards the events so far but keeps the state of the nodes and the messages in flight. */
   discardEvents(): void {
     this.#events = [];
-    this.#flights.clear();
+    this.#hasActed = false;
+    for (const { id, ended } of this.#flights.values())
+      if (ended !== undefined) this.#flights.delete(id);
   }
 
   frame(at: number): Frame {
@@ -102,27 +129,21 @@ export class Frames {
     const flights = [...this.#flights.values()];
     const frame = { at, events: this.#events, nodes, flights, cuts: new Set(this.cuts) };
     this.all.push(frame);
-    this.#events = [];
-    for (const { id, ended } of flights) if (ended !== undefined) this.#flights.delete(id);
+    this.discardEvents();
     return frame;
+  }
+
+  #startFlight(event: Extract<ShownEvent, { type: 'send' }>, sent: number): Flight {
+    const { id, node: from, to, kind, key, ts } = event;
+    const text = [key, ts, event.text].filter((word) => word !== undefined).join(' ');
+    const flight = { id, from, to, kind, text, sent, ended: undefined, lost: false };
+    this.#flights.set(id, flight);
+    return flight;
   }
 
   #trackMessage(event: ShownEvent): void {
     if (event.type === 'send') {
-      const { id, node: from, to, kind, key, ts, text } = event;
-      const description = [key, ts, text].filter((word) => word !== undefined).join(' ');
-      const sentFrame = this.all.length;
-      const flight = {
-        id,
-        from,
-        to,
-        kind,
-        text: description,
-        sent: sentFrame,
-        ended: undefined,
-        lost: false,
-      };
-      this.#flights.set(id, flight);
+      this.#startFlight(event, this.all.length);
     } else if (event.type === 'receive' || event.type === 'drop') {
       const flight = this.#flights.get(event.id);
       if (flight === undefined) return;
@@ -137,6 +158,10 @@ export class Frames {
     const change = nodeChange(event, node);
     if (change !== undefined) this.#nodes.set(event.node, { ...node, ...change });
   }
+}
+
+function isAction({ type }: ShownEvent): boolean {
+  return type !== 'state' && type !== 'log';
 }
 
 function nodeChange(event: ShownEvent, node: NodeView): Partial<NodeView> | undefined {

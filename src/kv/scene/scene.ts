@@ -68,6 +68,7 @@ const PARTS = [
 
 export const MIN_SCENE_NODES = 2;
 export const MAX_SCENE_NODES = 7;
+export const MAX_SCENE_SEED = 2 ** 32;
 
 /** Formats a scene in the syntax that `parseScene` reads. */
 export function formatScene(scene: Scene): string {
@@ -129,7 +130,7 @@ export function parseScene(text: string): Scene {
     // Links refer to steps by number, so one without a revision must keep the first defaults.
     revision: parseInteger('revision', parts.get('revision') ?? '1', 1, protocol.revision),
     nodes: parseInteger('nodes', parts.get('nodes') ?? '3', MIN_SCENE_NODES, MAX_SCENE_NODES),
-    seed: parseInteger('seed', parts.get('seed') ?? '1', 0, 2 ** 32),
+    seed: parseInteger('seed', parts.get('seed') ?? '1', 0, MAX_SCENE_SEED),
     bugs: [...new Set([...publishedBugs, ...namedBugs])],
     mode: validateMode(protocol, parts.get('mode')),
     acts,

@@ -1,6 +1,8 @@
 /** Checks that scenes are deterministic and that an intervention does not affect earlier frames. */
 import { expect, test } from 'vitest';
+import { PROTOCOL_NAMES } from '../protocols/protocols.ts';
 import { describeStep } from './describe-event.ts';
+import { getProtocol } from './get-protocol.ts';
 import { formatScene, parseScene } from './scene.ts';
 import { Stage } from './stage.ts';
 
@@ -45,12 +47,45 @@ test('drops, delays and delivers messages by name', () => {
   expect(late === -1 || late > (flight?.ended ?? 0)).toBe(true);
 });
 
+test('drops a message that was shown while it waited for the disk', () => {
+  const scene = `protocol=hermes&revision=${getProtocol('hermes').revision}&nodes=3&seed=3`;
+  const { frames } = played(scene, 9);
+  const at = frames.findIndex(({ events }) => events.some(({ type }) => type === 'send'));
+  expect(describeFrames(played(scene, 9))[at]).toMatch(/client request.*sends INV/);
+  const name = frames[at]?.flights[0]?.id.replace('>', '~');
+  const dropped = describeFrames(played(`${scene}&do=${at}.drop.${name}`, 9));
+  expect(dropped[at + 1]).toContain('is lost');
+});
+
 test.each(['abd', 'craq', 'raft', 'paxos', 'zab', 'epaxos', 'gryff', 'wpaxos', 'solo'])(
   '%s serves requests without anomalies',
   (protocol) => {
     const stage = played(`protocol=${protocol}&nodes=3&seed=1`, 60);
     expect(stage.anomaly).toBeUndefined();
     expect(describeFrames(stage).join()).toContain('responds: ok');
+  },
+);
+
+test.each(PROTOCOL_NAMES)(
+  '%s shows every message before it arrives, and then removes it',
+  (protocol) => {
+    const { revision } = getProtocol(protocol);
+    for (const rest of ['seed=3', 'seed=4&do=9.kill.n1,30.restart.n1,40.cut.n2.n3']) {
+      const { frames } = played(`protocol=${protocol}&revision=${revision}&nodes=3&${rest}`, 150);
+      const ended = new Set<string>();
+      for (const [step, { events, flights }] of frames.entries()) {
+        expect(
+          flights.filter(({ id }) => ended.has(id)),
+          `step ${step}`,
+        ).toEqual([]);
+        const drawn = frames[step - 1]?.flights.map(({ id }) => id);
+        for (const event of events) {
+          if (event.type === 'receive') expect(drawn, `step ${step}`).toContain(event.id);
+          if (event.type === 'receive' || event.type === 'drop') ended.add(event.id);
+        }
+      }
+      expect(ended.size > 10 || protocol === 'solo').toBe(true);
+    }
   },
 );
 

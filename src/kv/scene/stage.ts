@@ -6,19 +6,18 @@
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeId } from '../../base/operation.ts';
 import { random } from '../../base/random.ts';
-import type { TraceEvent } from '../../base/trace-event.ts';
 import { type Protocol, scaledTiming } from '../protocols/protocol.ts';
 import { Driver } from '../sim/driver.ts';
 import { type LinkModel, Network } from '../sim/network.ts';
 import { applyStep } from '../sim/replay.ts';
 import { formatMessageName, type Step } from '../sim/step.ts';
-import { WorldTrace } from '../sim/world-trace.ts';
 import type { Envelope } from '../sim/watcher.ts';
 import { World } from '../sim/world.ts';
 import type { WorldConfig } from '../sim/world-config.ts';
 import { Clients } from './clients.ts';
 import { type Frame, Frames } from './frames.ts';
 import { SceneChecker } from './scene-checker.ts';
+import { SceneTrace } from './scene-trace.ts';
 import type { Playback } from './playback.ts';
 import { getProtocol } from './get-protocol.ts';
 import type { Intervention, Scene } from './scene.ts';
@@ -69,11 +68,7 @@ export class Stage implements Playback {
         ? 0
         : reusablePlayback.stage.checkedEventsAt(reusablePlayback.same),
     );
-    const observer = new SceneTrace(
-      this.protocol,
-      () => this.#atUs,
-      (event) => this.#take(event),
-    );
+    const observer = new SceneTrace(this.protocol, () => this.#atUs, this.#frames);
     this.#world = new World(this.protocol, scene.run?.config ?? buildConfig(scene, this.protocol), {
       observer,
     });
@@ -106,11 +101,6 @@ export class Stage implements Playback {
 
   get #atUs(): number {
     return this.#world === undefined ? 0 : this.#world.atUs;
-  }
-
-  #take(event: TraceEvent): void {
-    if (event.type === 'boot' || event.type === 'input' || event.type === 'output') return;
-    this.#frames.take(event);
   }
 
   #next(): void {
@@ -190,10 +180,17 @@ export class Stage implements Playback {
     else this.#frames.cuts.delete(name);
   }
 
+  /** A message that the last frame shows may still wait for its sender's disk, which takes only invisible steps. */
   #message(name: string): Envelope | undefined {
-    return [...this.#world.inFlight.values()].find(
-      (envelope) => formatMessageName(envelope) === name,
-    );
+    const find = (): Envelope | undefined =>
+      this.#world.inFlight.values().find((envelope) => formatMessageName(envelope) === name);
+    for (let steps = 0; steps < MAX_INVISIBLE_STEPS && find() === undefined; steps++)
+      if (!this.#isSyncing || this.#frames.hasActed || !this.#step()) break;
+    return find();
+  }
+
+  get #isSyncing(): boolean {
+    return this.#world.hosts.some(({ up, disk }) => up && disk.syncingLsn !== disk.durableLsn);
   }
 
   #endFrame(): void {
@@ -219,14 +216,6 @@ export class Stage implements Playback {
     const explanation = this.protocol.explainViolation?.(name, message);
     return `${explanation ?? `invariant ${name} is violated`}: ${message}`;
   }
-}
-
-/**
- * A tracer that does not count the release of messages after a disk sync as a step, because shared URLs refer to steps
- * by number and the numbering must never change. Such messages are shown with their node's next step.
- */
-class SceneTrace extends WorldTrace {
-  override released(): void {}
 }
 
 function buildConfig(
