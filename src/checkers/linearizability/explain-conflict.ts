@@ -6,7 +6,7 @@ import { quoteUnlessInteger } from '../../history/exact-numbers.ts';
 import { type Call, isPut, isIndeterminate, valueId } from '../calls.ts';
 import { type Conflict, type Interleaved, actsAsRead, isObservation } from './conflict.ts';
 import { ValueIndex } from '../value-index.ts';
-import { replacedValues } from './weaken.ts';
+import { changesNothing, replacedValues } from './weaken.ts';
 import { joinList, plural } from '../../base/format.ts';
 
 /**
@@ -140,6 +140,11 @@ function explainPhantom(calls: readonly Call[], call: Call): string {
     return `${describeCall(call)} ${outcomeText}, but ${describeCall(failedWrite)} failed, so it must not have taken effect.`;
   if (!isObservation(call) && writes(call, value))
     return `${describeCall(call)} ${outcomeText}, but no other operation wrote that value to this key, so this one may have taken effect twice.`;
+  const repeated = calls.find(
+    (each) => each.invoke.f === 'getset' && writes(each, value) && changesNothing(each),
+  );
+  if (repeated !== undefined)
+    return `${describeCall(call)} ${outcomeText}, but only ${describeCall(repeated)} wrote that value, and it found the value already there, so it may have taken effect twice.`;
   return `${describeCall(call)} ${outcomeText}, but that value was never written to this key.`;
 }
 

@@ -18,9 +18,12 @@ export function sceneOfTrace(trace: NamedTrace): Scene | undefined {
   const violationStep = trace.events.find(
     (event) => event.type === 'note' && event.text === note,
   )?.at;
-  const explanation = explain(getProtocol(trace.protocol), invariant, message);
-  return recordedScene(trace.protocol, [], {
-    title: trace.about,
+  const protocol = getProtocol(trace.protocol);
+  const explanation = explain(protocol, invariant, message);
+  const bugs = trace.rules === 'published' ? (protocol.published ?? []) : [];
+  return recordedScene(trace.protocol, bugs, {
+    // A trace's description begins with its codes in the manual, as in `G3 (F1, M9), `.
+    title: trace.about.replace(/^\w+ \([^)]*\), (.)/, (_, first: string) => first.toUpperCase()),
     wrong: { why: explanation, at: violationStep ?? trace.events.at(-1)?.at ?? 0 },
     again: `hermes replay ${trace.name} --rules ${trace.rules}`,
     events: trace.events,

@@ -29,8 +29,13 @@ export function listenForFiles(target: Window, onFile: (dropped: DroppedFile) =>
     handleTransfer(event.dataTransfer, 'dropped.txt');
   };
   const paste = (event: ClipboardEvent): void => {
-    if ((event.target as Element | null)?.tagName !== 'INPUT')
-      handleTransfer(event.clipboardData, 'pasted.txt');
+    const { clipboardData, target: field } = event;
+    // Flags are one line, whereas a history is a file, has several lines or is a list of events.
+    const isText = !/\S\s*\n\s*\S|^\s*\[\s*[{#[]/.test(clipboardData?.getData('text') ?? '');
+    if ((field as Element | null)?.tagName === 'INPUT' && isText && !clipboardData?.files[0])
+      return;
+    event.preventDefault();
+    handleTransfer(clipboardData, 'pasted.txt');
   };
   const listening = new AbortController();
   const { signal } = listening;

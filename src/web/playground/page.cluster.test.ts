@@ -124,10 +124,55 @@ test('choosing a bug shows its violation, and the URL follows every choice', asy
   );
 });
 
-test('a truncated link is an error', async () => {
+test('the link, the scene and the verdict stay together', async () => {
+  const first = `file://${root}dist/page.html#protocol=hermes&revision=1&nodes=3&seed=4`;
+  await page.goto(first);
+  const rules = page.getByLabel('Rules');
+  const seed = page.getByLabel('Seed');
+  await rules.selectOption('no-tie-break');
+  await expect.poll(() => page.url()).toContain('bug=no-tie-break');
+  const changed = page.url();
+  for (const view of ['Watch a store break', 'Check a history', 'Watch a store break'])
+    await page.getByRole('link', { name: view }).click();
+  expect([page.url(), await rules.inputValue()]).toEqual([changed, 'no-tie-break']);
+  await page.goto(first);
+  await expect.poll(() => rules.inputValue()).toBe('');
+  await seed.fill('99999999999');
+  await seed.blur();
+  await expect.poll(() => page.url()).toMatch(/seed=\d{10}$/);
+  await page.reload();
+  expect(page.url()).toContain(`seed=${await seed.inputValue()}`);
+  expect(await page.locator('.refused').count()).toBe(0);
+});
+
+test('the verdict follows the flags, and the flags of an example stay with it', async () => {
+  await page.goto(`file://${root}dist/page.html#check`);
+  await page.reload();
+  const flags = page.getByLabel('Flags');
+  await checkInPage('init.jsonl', Buffer.from(READ_OF_ZERO), '--init 0');
+  await flags.fill('--init 5');
+  await page.frameLocator('iframe.report').getByText('hermes check init.jsonl --init 5').waitFor();
+  expect(await readVerdict()).toBe('invalid');
+  await flags.fill('--init 0');
+  await page.getByRole('button', { name: /^A queue/ }).click();
+  expect(await flags.inputValue()).toBe('--model queue');
+  await flags.evaluate((field, text) => {
+    const clipboardData = new DataTransfer();
+    clipboardData.setData('text', text);
+    field.dispatchEvent(new ClipboardEvent('paste', { clipboardData, bubbles: true }));
+  }, READ_OF_ZERO);
+  await page.frameLocator('iframe.report').getByText('hermes check pasted.txt --init 0').waitFor();
+  expect([await flags.inputValue(), await readVerdict()]).toEqual(['--init 0', 'valid']);
+});
+
+test('a truncated link is an error, until another scene is chosen', async () => {
   const packed = await packScene(FINDING_STORIES[0]!.scene);
   await page.goto(`file://${root}dist/page.html#${packed.slice(0, -20)}`);
   await page.getByText('This URL does not contain a valid scene').waitFor();
+  await page.getByRole('button', { name: 'F1', exact: true }).click();
+  expect(await page.locator('.refused').count()).toBe(0);
+  expect(await page.getByLabel('Rules').inputValue()).toBe('as published');
+  expect(await page.locator('.intro p').first().innerText()).not.toMatch(/^G3/);
 });
 
 /** Returns the text of the steps up to the current one. */

@@ -45,7 +45,7 @@ export function CheckView({ check, onInput }: CheckProps) {
               spellcheck={false}
               onInput={({ currentTarget }) => setFlags(currentTarget.value)}
               onKeyDown={({ key }) => {
-                if (key === 'Enter' && state.is !== 'idle') check.begin(state.request);
+                if (key === 'Enter' && state.is !== 'idle') check.begin(state.request, flags);
               }}
             />
           </label>
@@ -92,6 +92,8 @@ function Progress({ check: { state, stop } }: { readonly check: Check }) {
     case 'idle':
     case 'done':
       return null;
+    case 'edited':
+      return <p class="soft">{state.request.name} will be checked with these flags…</p>;
     case 'refused':
       return (
         <p class="refused" role="alert">

@@ -8,6 +8,8 @@ import type { WorkerMessage } from './worker.ts';
 
 export type CheckState =
   | { readonly is: 'idle' }
+  /** The flags have changed, and the check starts again once the user pauses. */
+  | { readonly is: 'edited'; readonly request: CheckRequest }
   | { readonly is: 'busy'; readonly request: CheckRequest; readonly progress?: CheckProgress }
   | { readonly is: 'drawing'; readonly request: CheckRequest; readonly verdict: VerdictSummary }
   | {
@@ -25,30 +27,40 @@ export type CheckState =
 
 export interface Check {
   readonly state: CheckState;
-  /** The text of the flags, which applies to every later check. */
+  /** The text of the flags. Those that the user has typed apply to the current file and to every later one. */
   readonly flags: string;
   setFlags(flags: string): void;
-  /** `flags` replace the current ones. */
+  /** `flags` replace the current ones, but only for this file. */
   begin(file: DroppedFile, flags?: string): void;
   /** Cancels the check by terminating its worker. */
   stop(): void;
 }
 
+const TYPING_PAUSE_MS = 600;
+
 export function useCheck(): Check {
   const [state, setState] = useState<CheckState>({ is: 'idle' });
   const [flags, setFlagsState] = useState('');
   // A file is read before it is checked, and must get the flags of that later moment.
-  const flagsRef = useRef(flags);
-  const setFlags = (text: string): void => setFlagsState((flagsRef.current = text));
+  const typedFlagsRef = useRef(flags);
   const workerRef = useRef<Worker>(undefined);
+  const timerRef = useRef<ReturnType<typeof setTimeout>>(undefined);
   const stop = (): void => {
+    clearTimeout(timerRef.current);
     workerRef.current?.terminate();
     workerRef.current = undefined;
     setState({ is: 'idle' });
   };
-  const begin = ({ name, file }: DroppedFile, text = flagsRef.current): void => {
+  const setFlags = (text: string): void => {
+    setFlagsState((typedFlagsRef.current = text));
+    if (state.is === 'idle') return;
     stop();
-    setFlags(text);
+    setState({ is: 'edited', request: state.request });
+    timerRef.current = setTimeout(() => begin(state.request), TYPING_PAUSE_MS);
+  };
+  const begin = ({ name, file }: DroppedFile, text = typedFlagsRef.current): void => {
+    stop();
+    setFlagsState(text);
     const request = { name, file, flags: text };
     const startedAt = performance.now();
     const worker = startWorker();

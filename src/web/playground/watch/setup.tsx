@@ -1,7 +1,12 @@
 /** The form that selects the scene's protocol, node count, seed, mode and injected bug. */
 import type { ComponentChildren } from 'preact';
 import { loadProtocol, PROTOCOL_NAMES } from '../../../kv/protocols/protocols.ts';
-import { MIN_SCENE_NODES, MAX_SCENE_NODES, type Scene } from '../../../kv/scene/scene.ts';
+import {
+  MIN_SCENE_NODES,
+  MAX_SCENE_NODES,
+  MAX_SCENE_SEED,
+  type Scene,
+} from '../../../kv/scene/scene.ts';
 import { BUG_SCENE_NODES, BUG_SCENES } from './bug-scenes.ts';
 
 interface SetupProps {
@@ -64,10 +69,15 @@ export function Setup({ scene, onChange }: SetupProps) {
           <input
             type="number"
             min={0}
-            value={scene.seed}
-            onChange={({ currentTarget }) =>
-              change({ seed: Math.max(0, Math.trunc(Number(currentTarget.value))) })
-            }
+            max={MAX_SCENE_SEED}
+            // Every step renders the form again, which would reset a controlled field while the user types.
+            key={scene.seed}
+            defaultValue={String(scene.seed)}
+            onChange={({ currentTarget }) => {
+              const seed = toSeed(currentTarget.value);
+              currentTarget.value = String(seed);
+              change({ seed });
+            }}
           />
         </label>
         {protocol !== undefined && protocol.modes.length > 1 && (
@@ -101,6 +111,10 @@ export function Setup({ scene, onChange }: SetupProps) {
 }
 
 const PUBLISHED = 'as published';
+
+function toSeed(text: string): number {
+  return Math.min(MAX_SCENE_SEED, Math.max(0, Math.trunc(Number(text))));
+}
 
 function option(text: string | number) {
   return <option key={text}>{text}</option>;

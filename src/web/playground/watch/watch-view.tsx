@@ -21,9 +21,11 @@ interface WatchProps {
   readonly text: string;
   /** A scene loaded from a file, which replaces the default one. */
   readonly story?: Scene | undefined;
+  /** Receives the URL fragment of each scene that the user chooses or changes. */
+  readonly onChange: (link: string) => void;
 }
 
-export function WatchView({ text, story }: WatchProps) {
+export function WatchView({ text, story, onChange }: WatchProps) {
   const [{ scene, problem }] = useState(() => (story ? { scene: story } : parseFragment(text)));
   const play = usePlayback(scene, !matchMedia('(prefers-reduced-motion: reduce)').matches);
   const [chosen, setChosen] = useState<SceneSelection>();
@@ -33,16 +35,16 @@ export function WatchView({ text, story }: WatchProps) {
     if (current === scene) return undefined;
     let isStale = false;
     void packScene(formatScene(current)).then((packed) => {
-      if (!isStale) history.replaceState(null, '', `#${packed}`);
+      if (!isStale) onChange(packed);
     });
     return () => {
       isStale = true;
     };
-  }, [current, scene]);
+  }, [current, scene, onChange]);
   useKeys(play);
   return (
     <>
-      {problem !== undefined && (
+      {problem !== undefined && current === scene && (
         <p class="refused" role="alert">
           {problem}
         </p>
