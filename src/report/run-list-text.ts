@@ -5,18 +5,29 @@ import type { StoredRunSummary } from '../kv/replay/stored-runs.ts';
 import { aligned } from './text.ts';
 import { verdictSign } from './verdict-sign.ts';
 
+/** Returns the state of a run as every list shows it. */
+export function labelRun({ valid, weak, goesOn, broken }: StoredRunSummary): {
+  tone: string;
+  word: string;
+} {
+  if (broken !== undefined) return { tone: 'bad', word: '! broken' };
+  if (goesOn) return { tone: 'going', word: '… running' };
+  const { tone, word } = verdictSign(valid);
+  return weak ? { tone: 'doubt', word: `${word} (weak)` } : { tone, word };
+}
+
 /** Returns a line per run, truncated to `columns` if that is given. */
 export function formatRunRows(
   runs: readonly StoredRunSummary[],
   columns: number | undefined,
 ): string[] {
   const rows = runs.map((run) => [
-    run.goesOn ? '… running' : `${verdictSign(run.valid).word}${run.weak ? ' (weak)' : ''}`,
+    labelRun(run).word,
     dayAndTime(run.startedAt),
     run.workload,
     `seed ${run.seed ?? '?'}`,
     formatBytes(run.bytes),
-    run.what,
+    run.broken ?? run.what,
   ]);
   return aligned(rows, [4]).map((line) => truncate(line, columns || Infinity));
 }

@@ -20,6 +20,11 @@ export function replaceLinks(page: string, links = ''): string {
   return page.replace(/<nav [\s\S]*?<\/nav>/, () => links);
 }
 
+/** Begins the navigation bar of a served page with a link to the list of all runs. */
+export function linkToList(page: string): string {
+  return page.replace(/<nav aria-label="Files of this run"[^>]*>/, '$&<a href="/">← all runs</a> ');
+}
+
 /** Renders the navigation bar that links to a run's existing files. `here` is the current page, which is not linked. */
 export function runLinks(existing: readonly string[], here: RunFile): Html {
   const visibleLinks = LINKS.filter(([path]) => path === here || existing.includes(path));

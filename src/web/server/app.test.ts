@@ -10,6 +10,8 @@ import { huntPage } from '../../report/hunt/hunt-page.ts';
 import { hunt, HUNT_ID, RUN_ID } from '../../report/hunt/hunt.case.ts';
 import { unpackRuns } from './archive.ts';
 import { type RunningServer, listen } from './listen.ts';
+import { runLinks } from '../../report/html/run-links.ts';
+import { formatRunRows } from '../../report/run-list-text.ts';
 import { StoredRuns } from './stored-runs.ts';
 
 /** Creating thousands of files is slow on a busy machine. */
@@ -114,6 +116,14 @@ test('lists Jepsen tests and marks corrupt runs as broken', async () => {
   const { text } = await send('/?verdict=broken');
   expect(listed(text)).toHaveLength(2);
   expect(text).toContain('results.json is truncated');
+  expect(formatRunRows(runs, undefined)[1]).toMatch(/^! broken .*results.json is truncated/);
+});
+
+test('a served report links to the list, and a saved one does not', async () => {
+  const path = 'rmw/20261201T120000Z-1/report.html';
+  await write(`histories/${path}`, runLinks([], 'report.html').text);
+  expect((await send(`/runs/${path}`)).text).toContain('<a href="/">');
+  expect((await send(`/runs/${path}?save`)).text).not.toContain('<a href="/">');
 });
 
 test('escapes the names and contents of runs', async () => {

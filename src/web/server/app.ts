@@ -5,7 +5,7 @@ import { type Context, Hono } from 'hono';
 import { UserError } from '../../base/user-error.ts';
 import { runDirectory } from '../../history/store.ts';
 import { pageFile } from '../../report/html/read-report.ts';
-import { replaceLinks } from '../../report/html/run-links.ts';
+import { linkToList, replaceLinks } from '../../report/html/run-links.ts';
 import { removeRuns } from '../../kv/replay/stored-runs.ts';
 import { readPlan, readResults } from '../../runner/run/results/read-run.ts';
 import { keepSnapshot } from '../../extensions/exact/exact-record.ts';
@@ -128,13 +128,14 @@ export function createApp({ store, checkerPage, readOnly, onError }: AppOptions)
         return c.redirect(runUrl(run, inner === '' ? '' : `${inner}/`), 302);
       return c.html(runPage(run, inner, await listFiles(entry), await readProgress(run)));
     }
-    if (c.req.query('save') === undefined || !inner.endsWith('.html')) return fileResponse(entry);
-    const report = replaceLinks(await readFile(entry.real, 'utf8'));
-    const headers = {
-      'content-security-policy': FILE_POLICY,
+    if (!inner.endsWith('.html')) return fileResponse(entry);
+    const page = await readFile(entry.real, 'utf8');
+    const headers = { 'content-security-policy': FILE_POLICY };
+    if (c.req.query('save') === undefined) return c.html(linkToList(page), 200, headers);
+    return c.html(replaceLinks(page), 200, {
+      ...headers,
       ...downloadHeaders(`${run.id}-${inner}`),
-    };
-    return c.html(report, 200, headers);
+    });
   });
 
   app.notFound(notFound);

@@ -3,7 +3,7 @@ import { count, formatBytes } from '../../base/format.ts';
 import { dayAndTime } from '../../report/run-list-text.ts';
 import { type Html, html } from '../../report/html/html.ts';
 import { page } from '../../report/html/page.ts';
-import { verdictSign } from '../../report/verdict-sign.ts';
+import { labelRun } from '../../report/run-list-text.ts';
 import type { StoredRun } from './stored-runs.ts';
 
 const STYLE = [
@@ -100,16 +100,9 @@ export function runUrl({ id }: Pick<StoredRun, 'id'>, file = ''): string {
 }
 
 /** Returns the CSS class and text of a run's verdict. */
-export function verdictLabel({
-  valid,
-  weak,
-  goesOn,
-  broken,
-}: StoredRun): readonly [string, string] {
-  if (broken !== undefined) return ['bad', '! broken'];
-  if (goesOn) return ['going', '… running'];
-  const { tone, word } = verdictSign(valid);
-  return weak ? ['doubt', `${word} (weak)`] : [tone, word];
+export function verdictLabel(run: StoredRun): readonly [string, string] {
+  const { tone, word } = labelRun(run);
+  return [tone, word];
 }
 
 /** Returns the URL of a run's report, or of its directory if it has no report. */
