@@ -28,7 +28,7 @@ test('names a known bug with its source and its fix, but only for an affected ve
     [
       'resembles: nats-lost-update, a known bug of NATS 2.9.10',
       ': https://github.com/nats-io/nats-server/issues/4320',
-      'try next: Test 2.9.21 or later, which fixes nats-lost-update.',
+      'try next: Test 2.9.21 or later, which fixes nats-lost-update. This run tested 2.9.10.',
     ].join('\n'),
   );
   expect(describeRun('nats 2.10.1', types, { faults: [] })).toContain('no finding');

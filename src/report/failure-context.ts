@@ -78,7 +78,8 @@ function describeFinding({ name, system, status }: KnownAnomaly): string {
 function suggestNextStep([first]: readonly KnownAnomaly[], { build }: Plan): string | undefined {
   if (first === undefined) return undefined;
   const fix = findFix(first.scope?.fixedIn ?? [], build?.version);
-  if (fix !== undefined) return `Test ${fix} or later, which fixes ${first.name}.`;
+  const tested = build?.version === undefined ? '' : ` This run tested ${build.version}.`;
+  if (fix !== undefined) return `Test ${fix} or later, which fixes ${first.name}.${tested}`;
   return 'run' in first ? `hermes findings ${first.name}` : undefined;
 }
 

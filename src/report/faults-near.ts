@@ -49,6 +49,9 @@ export function faultsNearAnomaly(
     );
     return update === undefined ? [] : faultsNear(history, [update.time], update);
   }
+  const { node, timeNs } = anomaly.detail ?? {};
+  if (typeof timeNs === 'number')
+    return faultsNear(history, [timeNs], { time: timeNs, node: String(node) });
   const times = evidence.flatMap(({ invoke, end = invoke }) => [invoke.time, end.time]);
   const culprit = evidence.find(({ invoke }) => invoke.index === anomaly.operations.at(-1));
   if (culprit === undefined) return faultsNear(history, times);
@@ -60,11 +63,26 @@ export function faultsNearAnomaly(
   return faultsNear(history, times, response, onset, conflicting);
 }
 
+/** Describes the last fault that began on a node before a time, provided that it is near, or else the last on any node. */
+export function describeLastFault(
+  history: FaultHistory,
+  timeNs: number,
+  node: string,
+): string | undefined {
+  const before = listFaults(history).filter(({ fromNs }) => fromNs <= timeNs);
+  const isOwn = (span: FaultInterval): boolean =>
+    affects(span, node) &&
+    measureGap(span, { fromNs: timeNs, toNs: timeNs }) <= NEAR_NS * SAME_NODE_FACTOR;
+  const last = before.findLast(isOwn) ?? before.at(-1);
+  return last && describeFaults(history, [last])[0];
+}
+
 /**
  * Describes up to three faults near the times of an anomaly's evidence (in nanoseconds). The wrong `response` may come long
  * after its cause, so the list alternates between the faults that are nearest to the `onset` and to the response. The last
  * place goes to a fault under which the evidence began, because its first update may already have been wrong. Standing faults
- * are near everything, and come last. The other faults that were active on the node of a `conflicting` operation follow.
+ * are near everything, and come last. The other faults that were active on the node of a `conflicting` operation are
+ * added, and all are listed in the order of time.
  */
 export function faultsNear(
   history: FaultHistory,
@@ -102,7 +120,11 @@ export function faultsNear(
   // A standing fault of the network is active on nearly every operation, so one suffices, and only if there is no other.
   const specific = active.filter((span) => !standing.has(span) || !NETWORK_KINDS.has(span.kind));
   const required = specific.length > 0 ? specific : active.slice(0, 1);
-  return describeFaults(history, [...new Set([...[...ranked].slice(0, MAX_FAULTS), ...required])]);
+  const shown = new Set([...[...ranked].slice(0, MAX_FAULTS), ...required]);
+  return describeFaults(
+    history,
+    sortBy([...shown], ({ fromNs }) => fromNs),
+  );
 }
 
 function affects({ value: { nodes, links } }: FaultInterval, node: string): boolean {
@@ -111,7 +133,10 @@ function affects({ value: { nodes, links } }: FaultInterval, node: string): bool
 
 function isActiveOn(span: FaultInterval, { invoke, end = invoke }: Call): boolean {
   const period = { fromNs: invoke.time, toNs: end.time };
-  return affects(span, invoke.node ?? '') && measureGap(span, period) === 0;
+  const node = invoke.node ?? '';
+  // A partition names only the nodes that it cuts off, but one that begins during an operation may end it on the other side too.
+  const interrupts = span.fromNs > invoke.time && span.value.links.flat().includes(node);
+  return (interrupts || affects(span, node)) && measureGap(span, period) === 0;
 }
 
 function findStanding(spans: readonly FaultInterval[]): Set<FaultInterval> {

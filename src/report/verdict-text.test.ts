@@ -274,14 +274,14 @@ test('ranks a recent fault of the responding node before nearer faults of other 
   const history = { ...parseTestHistory(''), nemesis: spans.flat() };
   const rank = (times: number[], node: string) =>
     faultsNear(history, times, { time: 24e9, node }).map((text) => /n\d/.exec(text)?.[0]);
-  expect(rank([2e9, 24e9], 'n2')).toEqual(['n2', 'n3', 'n1']);
+  expect(rank([2e9, 24e9], 'n2')).toEqual(['n1', 'n2', 'n3']);
   expect(rank([24e9], 'n2')).toEqual(['n2', 'n3']);
   expect(rank([24e9], 'n1')).toEqual(['n3']);
 });
 
 test.each([
   ['its acknowledgment', [], [2, 20, 30]],
-  ['its last read', [7], [30, 40, 2]],
+  ['its last read', [7], [2, 30, 40]],
 ])('ranks the faults of a lost element from %s on', (_, read, expected) => {
   const recorded = parseTestHistory(`
     0 invoke append 7
@@ -307,8 +307,8 @@ test.each([
 
 test.each([
   ['a lost write, from its acknowledgment', [1, 1, 1], [2, 20, 30]],
-  ['a lost write, from its last read', [2, 1, 1], [30, 40, 20]],
-  ['a stale read, from the write and the read in turn', [2, 1, 2], [2, 40, 20]],
+  ['a lost write, from its last read', [2, 1, 1], [20, 30, 40]],
+  ['a stale read, from the write and the read in turn', [2, 1, 2], [2, 20, 40]],
 ])('ranks the faults of %s, with standing faults last', (_, reads, expected) => {
   const recorded = parseTestHistory(`
     0 invoke write 1

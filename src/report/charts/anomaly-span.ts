@@ -22,8 +22,9 @@ export function findAnomalySpan(
 }
 
 function listTimes(anomaly: Anomaly, events: readonly HistoryEvent[], samples: Samples): unknown[] {
-  const { node, observedNs, reportedNs, fromNs, outageMs } = anomaly.detail ?? {};
+  const { node, observedNs, reportedNs, fromNs, outageMs, timeNs } = anomaly.detail ?? {};
   if (anomaly.type === 'outage') return [fromNs, Number(fromNs) + Number(outageMs) * 1e6];
+  if (typeof timeNs === 'number') return [timeNs];
   if (anomaly.type === 'crash')
     return [samples.findLast((each) => each['type'] === 'exit' && each['node'] === node)?.['time']];
   const [cited] = sortByTime([anomaly], events);

@@ -3,7 +3,7 @@ import { count, duration, formatSeconds } from '../../base/format.ts';
 import { truncate } from '../../base/truncate.ts';
 import { escapeXml } from '../../base/escape-xml.ts';
 import type { Interval } from '../../base/interval-index.ts';
-import { LANE, CHAR_WIDTH, faultClass, round } from './frame.ts';
+import { LANE, CHAR_WIDTH, faultClass, round, roundTime, spanAttributes } from './frame.ts';
 import type { FaultSpan } from './run-series.ts';
 
 /** The period that a chart shows, and its scale. */
@@ -83,15 +83,15 @@ function drawBar({ fault, from, to, healed }: Bar, y: number, limit: number): st
   const classes = `bar ${faultClass(fault.kind)}${fault.tookEffect === false ? ' missed' : ''}`;
   // The gap separates faults that follow each other without a pause.
   const width = Math.max(MIN_BAR_WIDTH, Math.min(to, limit - 1) - from);
-  const healing = round(Math.min(healed, limit - 1) - to);
+  const healing = Math.max(0, Math.min(healed, limit - 1) - to);
   return [
-    `<g class="fault" data-limit="${round(limit)}">`,
+    `<g class="fault" data-limit="${roundTime(limit)}">`,
     `<title>${escapeXml(formatTooltip(fault))}</title>`,
     `<metadata>${escapeXml(JSON.stringify(labels))}</metadata>`,
-    `<text class="name" x="${round(from)}" y="${y + 11}">${escapeXml(label)}</text>`,
-    `<rect class="${classes}" x="${round(from)}" y="${y + 14}" width="${round(width)}" height="4" rx="1"/>`,
-    healing > MIN_BAR_WIDTH
-      ? `<rect class="${faultClass(fault.kind)}" x="${round(to)}" y="${y + 15.5}" width="${healing}" height="1"/>`
+    `<text class="name" x="${roundTime(from)}" y="${y + 11}">${escapeXml(label)}</text>`,
+    `<rect class="${classes}" x="${roundTime(from)}" y="${y + 14}" width="${round(width)}" data-to="${roundTime(to)}" height="4" rx="1"/>`,
+    healed > to
+      ? `<rect class="${faultClass(fault.kind)}" x="${roundTime(to)}" y="${y + 15.5}" width="${round(healing)}" data-to="${roundTime(healed)}" height="1"/>`
       : '',
     '</g>',
   ].join('');
@@ -133,10 +133,10 @@ export function drawFaultBands(
     .filter((bars) => measureUnion(bars) <= maxWidth)
     .flat()
     .toSorted((a, b) => b.to - b.from - (a.to - a.from))
-    .map(({ fault, from, to }) => {
-      const width = round(Math.max(MIN_BAR_WIDTH, to - from));
-      return `<rect class="${faultClass(fault.kind)}" x="${round(from)}" y="${top}" width="${width}" height="${height}"/>`;
-    });
+    .map(
+      ({ fault, from, to }) =>
+        `<rect class="${faultClass(fault.kind)}" ${spanAttributes(from, to, MIN_BAR_WIDTH)} y="${top}" height="${height}"/>`,
+    );
   // The opacity applies to the group, so a shorter band covers a longer one instead of mixing their colours.
   return bands.length === 0 ? [] : ['<g class="band">', ...bands, '</g>'];
 }

@@ -44,3 +44,14 @@ export function faultClass(kind: string): string {
 export function round(x: number): number {
   return Math.round(x * 10) / 10;
 }
+
+/** Rounds a position on the time axis, which a report may magnify a thousand times. */
+export function roundTime(x: number): number {
+  return Math.round(x * 1000) / 1000;
+}
+
+/** Returns the attributes of a rectangle that is at least `minWidth` wide. A zoomed chart draws it again from its true end. */
+export function spanAttributes(from: number, to: number, minWidth: number): string {
+  const trueEnd = to - from < minWidth ? ` data-to="${roundTime(to)}"` : '';
+  return `x="${roundTime(from)}" width="${roundTime(Math.max(minWidth, to - from))}"${trueEnd}`;
+}

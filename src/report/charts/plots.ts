@@ -13,6 +13,8 @@ import {
   TOTAL_HEIGHT,
   WIDTH,
   round,
+  roundTime,
+  spanAttributes,
   timeScale,
   timeUnit,
 } from './frame.ts';
@@ -58,7 +60,7 @@ export function timeChart(
 
 function markLoadEnd({ series: { loadEndNs, endNs }, x, top, bottom }: Frame): string[] {
   if (loadEndNs === endNs) return [];
-  const at = round(x(loadEndNs));
+  const at = roundTime(x(loadEndNs));
   return [
     `<line class="axis" x1="${at}" y1="${top}" x2="${at}" y2="${bottom + 4}"/>`,
     `<text class="epoch" x="${at - 4}" y="${top + 11}" text-anchor="end">end of the load</text>`,
@@ -73,8 +75,8 @@ function markAnomaly({ series: { anomaly }, x, top, bottom }: Frame): string[] {
   const middle = (x(fromNs) + x(toNs)) / 2;
   const times = [...new Set([fromNs, toNs].map((ns) => formatSeconds(ns)))].join(' to ');
   return [
-    `<rect class="anomaly" x="${round(middle - width / 2)}" y="${top - 22}" width="${round(width)}" height="${bottom - top + 24}"><title>anomaly, ${times}</title></rect>`,
-    `<text class="anomaly-name" x="${round(Math.min(middle, WIDTH - RIGHT - 8))}" y="${top - 27}" text-anchor="middle">anomaly</text>`,
+    `<rect class="anomaly" x="${roundTime(middle - width / 2)}" y="${top - 22}" width="${roundTime(width)}" data-margin="${ANOMALY_MARGIN}" height="${bottom - top + 24}"><title>anomaly, ${times}</title></rect>`,
+    `<text class="anomaly-name" x="${roundTime(Math.min(middle, WIDTH - RIGHT - 8))}" y="${top - 27}" text-anchor="middle">anomaly</text>`,
   ];
 }
 
@@ -149,10 +151,10 @@ function drawOutages(node: string, { series, x }: Frame, base: number): string[]
       const to = x(toNs);
       const fits = to - from > state.length * CHAR_WIDTH + 6;
       return [
-        `<rect class="out" x="${round(from)}" y="${base - ROW + 6}" width="${round(Math.max(1, to - from))}" height="${ROW - 6}"><title>${escapeXml(`${node} ${state}`)}</title></rect>`,
+        `<rect class="out" ${spanAttributes(from, to, 1)} y="${base - ROW + 6}" height="${ROW - 6}"><title>${escapeXml(`${node} ${state}`)}</title></rect>`,
         ...(fits
           ? [
-              `<text class="state" x="${round((from + to) / 2)}" y="${base - 10}" text-anchor="middle">${escapeXml(state)}</text>`,
+              `<text class="state" x="${roundTime((from + to) / 2)}" y="${base - 10}" text-anchor="middle">${escapeXml(state)}</text>`,
             ]
           : []),
       ];
@@ -165,13 +167,13 @@ function viewMarks({ series, x, top, bottom }: Frame): string[] {
   let nextFreeX = LEFT;
   const marks = changes.flatMap(({ atNs, epoch }) => {
     const at = x(atNs);
-    const line = `<line class="view" x1="${round(at)}" y1="${top - 8}" x2="${round(at)}" y2="${bottom}"><title>view ${epoch}</title></line>`;
+    const line = `<line class="view" x1="${roundTime(at)}" y1="${top - 8}" x2="${roundTime(at)}" y2="${bottom}"><title>view ${epoch}</title></line>`;
     const half = (String(epoch).length * CHAR_WIDTH) / 2 + 2;
     if (at - half < nextFreeX) return [line];
     nextFreeX = at + half;
     return [
       line,
-      `<text class="epoch" x="${round(at)}" y="${top - 12}" text-anchor="middle">${epoch}</text>`,
+      `<text class="epoch" x="${roundTime(at)}" y="${top - 12}" text-anchor="middle">${epoch}</text>`,
     ];
   });
   return changes.length === 0
@@ -191,8 +193,8 @@ export function stepLinePath(
   return rates
     .flatMap((rate, i) => {
       const height = round(y(rate));
-      const from = round(frame.x(i * frame.series.stepNs));
-      const to = round(frame.x((i + 1) * frame.series.stepNs));
+      const from = roundTime(frame.x(i * frame.series.stepNs));
+      const to = roundTime(frame.x((i + 1) * frame.series.stepNs));
       // Consecutive equal values are drawn as one step.
       if (i > 0 && rate === rates[i - 1]) return rate === rates[i + 1] ? [] : [`H${to}`];
       return [i === 0 ? `M${from} ${height}` : `V${height}`, `H${to}`];

@@ -11,13 +11,15 @@ import {
   ROW,
   WIDTH,
   round,
+  roundTime,
+  spanAttributes,
   timeUnit,
 } from '../charts/frame.ts';
 import { horizontalGridLine, timeChart } from '../charts/plots.ts';
 import type { RunSeries, Sample } from '../charts/run-series.ts';
 import { escapeXml } from '../../base/escape-xml.ts';
 import { type Html, trusted } from './html.ts';
-import { type Latencies, aggregateLatencies } from './latencies.ts';
+import { type Latencies, aggregateLatencies, mergeColumns } from './latencies.ts';
 import { formatResult, formatInvocation, type Operation, type OutcomeName } from './operations.ts';
 
 export interface AxisFigure {
@@ -32,6 +34,9 @@ const LATENCY_HEIGHT = 150;
 /** The size of a grid cell in the latency plot, in SVG units. Each occupied cell is drawn as one dot of that size. */
 const CELL_SIZE = 2;
 const GRID = { columns: PLOT_WIDTH / CELL_SIZE, rows: LATENCY_HEIGHT / CELL_SIZE };
+/** A zoomed chart draws the latencies from a grid with up to this many times more columns, and at most this many dots. */
+const MAX_DETAIL = 256;
+const MAX_DETAILED_DOTS = 12_000;
 
 /**
  * Draws the time chart of a run. `samples` are the lines of `events.jsonl`, and `anomalous` are the operations that
@@ -46,7 +51,10 @@ export function axisFigure(
   const latencies = aggregateLatencies(operations, series.endNs, GRID);
   const { frame, height, elements } = timeChart(series, TOP, {
     height: LATENCY_HEIGHT,
-    draw: (layout, top) => latencyPlot(latencies, layout, top),
+    draw: (layout, top) => [
+      ...latencyPlot(latencies, layout, top),
+      describeDetail(operations, series, top),
+    ],
   });
   const lines = [
     `<svg class="axis zoomable" viewBox="0 0 ${WIDTH} ${height}" role="img" tabindex="0" aria-label="${escapeXml(ariaLabel(series))}" data-left="${LEFT}" data-right="${WIDTH - RIGHT}" data-bottom="${frame.bottom}" data-top="${TOP}" data-end="${series.endNs / timeUnit(series).ns}">`,
@@ -59,10 +67,29 @@ export function axisFigure(
   return { svg: trusted(lines.join('\n')), latencies };
 }
 
+/** Returns the data from which the page's script draws the latencies of a zoomed chart. */
+function describeDetail(
+  operations: readonly Operation[],
+  { endNs }: RunSeries,
+  top: number,
+): string {
+  let columns = GRID.columns * MAX_DETAIL;
+  let { cells } = aggregateLatencies(operations, endNs, { ...GRID, columns });
+  const countDots = (): number => cells.values().reduce((sum, { length }) => sum + length, 0);
+  for (; columns > GRID.columns && countDots() > MAX_DETAILED_DOTS; columns /= 2)
+    cells = mergeColumns(cells);
+  const numbered = [...cells].map(([outcome, own]) => [
+    outcome,
+    own.map(([column, row]) => column * GRID.rows + row),
+  ]);
+  const grid = { columns, rows: GRID.rows, size: CELL_SIZE, base: top + LATENCY_HEIGHT };
+  return `<metadata class="latencies">${JSON.stringify({ ...grid, marks: MARKS, cells: Object.fromEntries(numbered) })}</metadata>`;
+}
+
 /** Marks an anomalous response. The line is short, because dozens of them would otherwise hide the plots. */
 function anomalyMark(operation: Operation, { x, top }: Frame): string[] {
   const atNs = (operation.end ?? operation.invoke).time;
-  const markX = round(x(atNs));
+  const markX = roundTime(x(atNs));
   const text = escapeXml(
     `${formatInvocation(operation)} → ${formatResult(operation)}: anomalous, at ${formatSeconds(atNs)}`,
   );
@@ -75,6 +102,8 @@ function anomalyMark(operation: Operation, { x, top }: Frame): string[] {
 function ariaLabel({ endNs, nodes, faults }: RunSeries): string {
   return `Throughput, ${faults.length} faults, latencies and ${nodes.length} nodes over ${duration(endNs / 1e6)}. Use plus and minus to zoom, the arrow keys to pan, and 0 to reset.`;
 }
+
+export const MARKS = { ok: 'h0', mismatch: 'h0m0 -4h0', fail: 'v-4', info: 'v-8' } as const;
 
 /** The outcomes in drawing order. The rarest are drawn last, on top. */
 const OUTCOMES: readonly OutcomeName[] = ['ok', 'mismatch', 'fail', 'info'];
@@ -101,7 +130,7 @@ function latencyPlot(latencies: Latencies, { x, series }: Frame, top: number): s
    * long line), so the plot is readable without colour.
    */
   function dots(outcome: OutcomeName): string {
-    const mark = { ok: 'h0', mismatch: 'h0m0 -4h0', fail: 'v-4', info: 'v-8' }[outcome];
+    const mark = MARKS[outcome];
     return (cells.get(outcome) ?? [])
       .map(
         ([column, row]) => `M${LEFT + column * CELL_SIZE + 1} ${base - row * CELL_SIZE - 1}${mark}`,
@@ -119,8 +148,8 @@ function stepLinePath(
   return values
     .map((value, i) => {
       if (value === null) return '';
-      const from = round(x(i));
-      const to = round(x(i + 1));
+      const from = roundTime(x(i));
+      const to = roundTime(x(i + 1));
       const height = round(y(value));
       return `${(values[i - 1] ?? null) === null ? `M${from} ${height}` : `V${height}`}H${to}`;
     })
@@ -139,10 +168,8 @@ function nodeMarks(node: string, row: number, samples: readonly Sample[], frame:
         ? [{ atNs: time, sample }]
         : [];
     });
-  const bar = (kind: string, { fromNs, toNs }: Interval, text: string): string => {
-    const width = round(Math.max(0.5, x(toNs) - x(fromNs)));
-    return `<rect class="${kind}" x="${round(x(fromNs))}" y="${base + 1}" width="${width}" height="2.5"><title>${text}</title></rect>`;
-  };
+  const bar = (kind: string, { fromNs, toNs }: Interval, text: string): string =>
+    `<rect class="${kind}" ${spanAttributes(x(fromNs), x(toNs), 0.5)} y="${base + 1}" height="2.5"><title>${text}</title></rect>`;
   const leases = samplesOfType('lease');
   const silentPeriods = series.outages.filter((o) => o.node === node && o.state === 'silent');
   const leaseBars = leases
@@ -158,7 +185,7 @@ function nodeMarks(node: string, row: number, samples: readonly Sample[], frame:
     if (typeof of !== 'string') return [];
     const toNs = roles[i + 1]?.atNs ?? series.endNs;
     const text = escapeXml(`${node} is the leader from ${formatSeconds(atNs)}: ${of}`);
-    const name = `<text class="own" x="${round(x(atNs) + 3)}" y="${base - ROW + 13}">${escapeXml(of)}<title>${text}</title></text>`;
+    const name = `<text class="own" x="${roundTime(x(atNs) + 3)}" y="${base - ROW + 13}">${escapeXml(of)}<title>${text}</title></text>`;
     return [
       ...subtractGaps({ fromNs: atNs, toNs }, silentPeriods).map((part) =>
         bar('leads', part, text),
@@ -172,12 +199,12 @@ function nodeMarks(node: string, row: number, samples: readonly Sample[], frame:
     const markX = x(atNs);
     if (!(epoch > 0)) return [];
     const text = escapeXml(`${node} in view ${epoch} at ${formatSeconds(atNs)}`);
-    const line = `<line class="joined" x1="${round(markX)}" y1="${base - ROW + 8}" x2="${round(markX)}" y2="${base - ROW + 14}"><title>${text}</title></line>`;
+    const line = `<line class="joined" x1="${roundTime(markX)}" y1="${base - ROW + 8}" x2="${roundTime(markX)}" y2="${base - ROW + 14}"><title>${text}</title></line>`;
     if (markX < nextFreeX) return [line];
     nextFreeX = markX + String(epoch).length * 5 + 6;
     return [
       line,
-      `<text class="own" x="${round(markX + 2)}" y="${base - ROW + 13}">${epoch}<title>${text}</title></text>`,
+      `<text class="own" x="${roundTime(markX + 2)}" y="${base - ROW + 13}">${epoch}<title>${text}</title></text>`,
     ];
   });
   return [...leaseBars, ...leaderMarks, ...views];

@@ -42,6 +42,37 @@ test('a zoomed chart has larger dots, whole labels, and no gap between adjacent 
   expect(measured['gap']).toBeLessThan(1.5);
 });
 
+test('a zoomed chart shows the true length of a short fault and finer latencies, and dragging selects nothing', async () => {
+  const page = await openReport(
+    '--protocol raft --nemesis kill --time-limit 100 --rate 50 --seed 1',
+    1100,
+  );
+  const chart = page.locator('svg.zoomable');
+  await chart.scrollIntoViewIfNeeded();
+  const tooltips = await chart.locator('g.fault > title').allTextContents();
+  const lengths = tooltips.map((text) => Number(/, ([\d.]+) ms from/.exec(text)?.[1] ?? Infinity));
+  const shortest = chart.locator('rect.bar').nth(lengths.indexOf(Math.min(...lengths)));
+  const { x = 0, y = 0 } = (await shortest.boundingBox()) ?? {};
+  await page.mouse.move(x - 5, y - 60);
+  await page.mouse.down();
+  await page.mouse.move(x + 8, y + 200, { steps: 3 });
+  await page.mouse.up();
+  expect(await page.evaluate('String(getSelection())')).toBe('');
+  const ticks = await chart.locator('> g:first-child text').all();
+  const [x0 = 0, x1 = 0] = await Promise.all(
+    ticks.map(async (tick) => Number(await tick.getAttribute('x'))),
+  );
+  const [s0 = 0, s1 = 0] = await Promise.all(
+    ticks.map(async (tick) => Number(await tick.textContent())),
+  );
+  const drawnMs = (Number(await shortest.getAttribute('width')) * 1000 * (s1 - s0)) / (x1 - x0);
+  expect(Math.abs(drawnMs - Math.min(...lengths))).toBeLessThan(2);
+  const columns = new Set((await chart.locator('.dots.ok').getAttribute('d'))?.match(/M\d+/g));
+  // The dragged period has seven columns of the whole chart.
+  expect(columns.size).toBeGreaterThan(14);
+  expect(await chart.locator('path[transform]').count()).toBe(0);
+});
+
 test('no bar covers the label of a row on a narrow screen', async () => {
   const page = await openReport('--protocol abd --bug blind-timestamp --ops 200 --seed 1', 390);
   const figure = page.locator('svg.window').first();

@@ -11,6 +11,8 @@ export interface Grid {
   readonly rows: number;
 }
 
+type Cell = readonly [column: number, row: number];
+
 export interface Latencies {
   /** The bounds of the logarithmic axis in ms, which are powers of ten. */
   readonly fromMs: number;
@@ -19,7 +21,7 @@ export interface Latencies {
   readonly operations: number;
   readonly dots: number;
   /** The grid cells that contain at least one operation, by outcome. Row 0 is at the bottom of the plot. */
-  readonly cells: ReadonlyMap<OutcomeName, readonly (readonly [column: number, row: number])[]>;
+  readonly cells: ReadonlyMap<OutcomeName, readonly Cell[]>;
   /** The median and 99th percentile latency of each interval in ms, or null if no operation completed in it. */
   readonly p50Ms: readonly (number | null)[];
   readonly p99Ms: readonly (number | null)[];
@@ -74,6 +76,15 @@ export function aggregateLatencies(
     p50Ms: intervals.map((interval) => quantile(interval, 0.5)),
     p99Ms: intervals.map((interval) => quantile(interval, 0.99)),
   };
+}
+
+/** Returns the occupied cells of a grid with half as many columns. */
+export function mergeColumns(cells: Latencies['cells']): Latencies['cells'] {
+  const merge = (own: readonly Cell[]): Cell[] => {
+    const merged = own.map(([column, row]): Cell => [column >> 1, row]);
+    return [...new Map(merged.map((cell) => [cell[0] * 2 ** 16 + cell[1], cell])).values()];
+  };
+  return new Map([...cells].map(([outcome, own]) => [outcome, merge(own)]));
 }
 
 function latencyMs({ invoke, end }: Operation): number {

@@ -115,7 +115,7 @@ test('draws no lease while a node is unresponsive', () => {
   const { samples } = figureInput();
   const lease = { time: 0, type: 'lease', node: 'n2', held: true };
   const page = runPage(input(VALID, { samples: [lease, ...samples] }));
-  const drawn = [...page.matchAll(/class="lease" x="([\d.]+)" y="\d+" width="([\d.]+)"/g)];
+  const drawn = [...page.matchAll(/class="lease" x="([\d.]+)" width="([\d.]+)"/g)];
   const plot = 960 - 68 - 20;
   expect(drawn.map(([, x]) => Math.round(((Number(x) - 68) * 60) / plot))).toEqual([0, 40]);
   expect(drawn.map(([, , w]) => Math.round((Number(w) * 60) / plot))).toEqual([21, 20]);
@@ -327,7 +327,7 @@ test('shows the system, seed and date in the header', () => {
   const header = { hermes: 1, seed: 7, nodes: ['n1', 'n2'], bug: 'read-while-invalid' } as const;
   const run = { history: { ...history, header }, name: '20261219T045732Z-7' };
   expect(runPage(input(VALID, run))).toContain(
-    'hermes with read-while-invalid, 2 nodes · seed 7 · Saturday, 19 December 2026 at 04:57 UTC',
+    'a store with read-while-invalid, 2 nodes · seed 7 · Saturday, 19 December 2026 at 04:57 UTC',
   );
   expect(runPage(input(VALID, { ...run, name: 'mine.jsonl' }))).toContain('seed 7 · mine.jsonl');
 });
@@ -351,4 +351,35 @@ test('the table attributes no outage to a standing fault, even in the results of
   expect(delay).toContain('standing');
   expect(delay).not.toMatch(/3\.79|2\.08/);
   expect(crash).toMatch(/3\.79 s[^]*2\.08 s/);
+});
+
+test('the report of a crash says so, and begins with the fault on its node', () => {
+  const fault = (id: number, node: string, time: number) => ({
+    index: id,
+    process: 'nemesis' as const,
+    type: 'info' as const,
+    f: 'start pause',
+    value: { id, shape: 'one', nodes: [node], links: [] },
+    time,
+  });
+  const crash = {
+    type: 'crash',
+    why: 'n2 exited.',
+    operations: [],
+    detail: { node: 'n2', timeNs: 9e9 },
+  };
+  const report = input({ ...VALID, valid: false, anomalies: [crash] });
+  const nemesis = [fault(1, 'n2', 7e9), fault(2, 'n1', 8e9), fault(3, 'n2', 20e9)];
+  const page = runPage({ ...report, history: { ...report.history, nemesis } });
+  const [header = ''] = page.split('</header>');
+  expect(header).toContain('A node crashed');
+  expect(header).toContain(
+    'The crash at 9000.000 ms followed the fault pause one {n2} from 7000.000',
+  );
+  expect(page).toContain('faults near');
+  expect(page).not.toContain('The history violates');
+  for (const type of ['invariant', 'stuck', 'panic', 'divergent', 'outage']) {
+    const other = input({ ...VALID, valid: false, anomalies: [{ ...crash, type }] });
+    expect(runPage(other), type).not.toContain('The history violates');
+  }
 });

@@ -9,7 +9,7 @@ import type { PagedRun } from '../../runner/fuzz-types.ts';
 import { type RunSeries, type Sample, runSeries } from '../charts/run-series.ts';
 import { isToScale } from '../event-text.ts';
 import { anomaliesSection } from './anomaly-section.ts';
-import { axisFigure } from './axis-figure.ts';
+import { MARKS, axisFigure } from './axis-figure.ts';
 import { type Html, html } from './html.ts';
 import { type LegendEntry, renderLegend } from './legend.ts';
 import type { Latencies } from './latencies.ts';
@@ -156,7 +156,7 @@ function legendEntries(
   const hasLeases = samples.some(({ type, held }) => type === 'lease' && held === true);
   const entries: (LegendEntry | false)[] = [
     ...OUTCOME_MARKS.filter(([outcome]) => cells.has(outcome)).map(
-      ([outcome, mark, text]): LegendEntry => [legendMark(outcome, mark), text],
+      ([outcome, text]): LegendEntry => [legendMark(outcome, MARKS[outcome]), text],
     ),
     faults.length > 0 && FAULT_LEGEND,
     outages.length > 0 && ['<rect class="out" width="26" height="12"/>', 'the node is not serving'],
@@ -173,9 +173,9 @@ function legendEntries(
   return entries.filter((entry) => entry !== false);
 }
 
-const OUTCOME_MARKS: readonly (readonly [outcome: OutcomeName, mark: string, text: string])[] = [
-  ['ok', 'h0', 'ok'],
-  ['mismatch', 'h0m0 -4h0', 'mismatch: a compare-and-set found a different value'],
-  ['fail', 'v-4', 'fail: did not take effect'],
-  ['info', 'v-8', 'info: indeterminate'],
+const OUTCOME_MARKS: readonly (readonly [outcome: OutcomeName, text: string])[] = [
+  ['ok', 'ok'],
+  ['mismatch', 'mismatch: a compare-and-set found a different value'],
+  ['fail', 'fail: did not take effect'],
+  ['info', 'info: indeterminate'],
 ];

@@ -8,7 +8,6 @@ import { describePlacement } from '../../cluster/regions/regions.ts';
 import { outcomeTexts } from '../../runner/run/load/tally.ts';
 import type { Results } from '../../runner/run/results/results.ts';
 import type { VerdictDocument } from '../../checkers/analyze/verdict-document.ts';
-import { explainWeakness } from '../../checkers/weak.ts';
 import { modelLines } from '../transaction-text.ts';
 import { labelRows, type Line, withText } from '../text.ts';
 import { listMaintenanceLines, listCrashPointLines } from '../disk-operations.ts';
@@ -36,10 +35,9 @@ import { describeValid, summarizeAnomalies, validLabel } from '../verdict-text.t
 import { describeDeferred, describeOnlineViolation } from '../online-check-text.ts';
 import { type Html, html } from './html.ts';
 import type { ReportInput } from './report-input.ts';
+import { describeCause, explainVerdict } from './explain-verdict.ts';
 import { runLinks } from './run-links.ts';
 import { listServiceFaults } from '../service-faults.ts';
-import { isAssertion } from '../assertion-text.ts';
-import { findSuiteDetail, SUITE_CAVEAT } from '../suite-text.ts';
 import { listNodes } from '../../nemesis/groups.ts';
 import { isUnmanaged } from '../../base/deployment-facts.ts';
 import { NOT_ATOMIC } from '../../checkers/serial/serial-events.ts';
@@ -66,7 +64,7 @@ export function verdictSection(input: ReportInput): Html {
     <p class="soft">${describeRun(input)}</p>
     <h1><span class="${tone}">${sign}</span> ${formatVerdictLine(verdict)}</h1>
     ${verdict.valid === 'unknown' && verdict.reason !== NOT_ATOMIC && verdict.why !== undefined && html`<p>${verdict.why}</p>`}
-    <p>${explainVerdict(verdict)}</p>
+    <p>${explainVerdict(verdict)} ${describeCause(input)}</p>
     ${renderContext(caveats)}
   </header>`;
 }
@@ -86,6 +84,7 @@ export function factsSection(input: ReportInput): Html {
             <dd>${text}</dd>`,
       )}
     </dl>
+    ${renderMissedCrashPoints(input)}
     <details>
       <summary>Checker details</summary>
       <p>${verdict.checker}</p>
@@ -97,6 +96,18 @@ export function factsSection(input: ReportInput): Html {
     <h3>Reproduce</h3>
     <pre>${rewriteCommands(input.again)}</pre>
   </section>`;
+}
+
+/** There may be dozens, which would push the chart and the logs far down. */
+function renderMissedCrashPoints({ results }: ReportInput): Html | undefined {
+  const [, ...missed] = listCrashPointLines(results?.diskSteps, true);
+  if (missed.length === 0) return undefined;
+  return html`<details>
+    <summary>${plural(missed.length, 'disk operation')} without a crash</summary>
+    <ul>
+      ${missed.map(([, text]) => html`<li>${text}</li>`)}
+    </ul>
+  </details>`;
 }
 
 function listContext({ plan, verdict, results }: ReportInput): Line[] {
@@ -129,10 +140,11 @@ export function describeRun({ name, plan, history: { header } }: ReportInput): s
   const { nodes = header['nodes'], seed = header['seed'], bugs = [header['bug']] } = plan ?? {};
   const injectedBugs = bugs.filter((bug) => typeof bug === 'string').join(', ');
   const size = plan ? describeSize(plan) : Array.isArray(nodes) && plural(nodes.length, 'node');
-  const nodeCountText = size === false ? '' : `, ${size}`;
-  const system = plan ? nameSystem(plan) : nodeCountText === '' ? undefined : 'hermes';
+  const system = plan && [nameSystem(plan), plan.build?.version].filter(Boolean).join(' ');
+  // A history alone does not say which system it tested.
+  const tested = injectedBugs === '' ? system : `${system ?? 'a store'} with ${injectedBugs}`;
   const parts = [
-    system && `${system}${injectedBugs === '' ? '' : ` with ${injectedBugs}`}${nodeCountText}`,
+    [tested, size].filter(Boolean).join(', ') || undefined,
     typeof seed === 'number' && `seed ${seed}`,
     formatRunDate(name) ?? name,
   ];
@@ -160,34 +172,6 @@ const DATE_FORMAT = new Intl.DateTimeFormat('en-GB', {
   timeStyle: 'short',
   timeZone: 'UTC',
 });
-
-/** Explains the verdict for readers who do not know the terminology. */
-function explainVerdict(verdict: VerdictDocument): string {
-  const { valid, weak, consistency, onlyProperties, ops, reason } = verdict;
-  if (reason === NOT_ATOMIC)
-    return 'These calls are not atomic. Only you know whether they should be, so this is neither a pass nor a failure.';
-  if (valid === 'unknown')
-    return `This is neither a pass nor a failure${reason === undefined ? '' : ` (${reason})`}: the run is inconclusive, or its history could not be checked within the limits.`;
-  if (verdict.anomalies[0]?.type === 'invariant-violation')
-    return 'The transactions violated one of their invariants, which the isolation level may well allow.';
-  if (verdict.anomalies[0] !== undefined && findSuiteDetail(verdict.anomalies[0]) !== undefined)
-    return 'A program inside the services reported that one of its own checks failed.';
-  if (verdict.anomalies[0]?.type === 'assertion')
-    return 'The state of a key contradicts what the test requires of the actions on it.';
-  if (valid === false)
-    return 'The history violates the guarantee that was checked. The evidence below is sufficient to show this.';
-  if (weak === true)
-    return `No violation was found, but the test was weak: ${explainWeakness(verdict)}.`;
-  if (verdict.proved === false)
-    return 'No violation was found, but the checker could not prove that there is none.';
-  if (verdict.properties?.some(({ inSuite }) => inSuite) === true)
-    return `No violation was found, but ${SUITE_CAVEAT}.`;
-  if (verdict.properties?.some(isAssertion) === true)
-    return 'Every assertion held, and each was able to reject an altered copy of what was observed.';
-  return consistency !== undefined || onlyProperties === true || ops === 0
-    ? 'The history is consistent with the guarantees of the system.'
-    : 'The operations can be ordered so that each takes effect between its invocation and its response and every result is correct. Clients cannot distinguish the replicas from a single copy.';
-}
 
 function summaryLines({ name, verdict, plan, results, history: { header } }: ReportInput): Line[] {
   const { checkMs, power, consistency, succeeded } = verdict;
@@ -223,7 +207,7 @@ function runFacts(results: Results): Line[] {
       'steps',
       results.steps === undefined ? [] : describeCoverage(results.steps, results.valid !== false),
     ),
-    ...listCrashPointLines(results.diskSteps, true),
+    ...listCrashPointLines(results.diskSteps).slice(0, 1),
     ...listMaintenanceLines(results),
     ['not tested', results.untested?.join(', ') || undefined],
     ['longest', describeLongestFaults(results)],

@@ -29,19 +29,14 @@ function enableZoom(svg) {
   const width = right - left;
   /** @type {[number, number]} */
   let view = [0, end];
-  /** @type {{ e: Element, tag: string, timed: boolean, x: number, w: number }[]} */
+  /** @type {{ e: Element, tag: string, timed: boolean, x: number, w: number, d: string }[]} */
   const moved = [];
   for (const e of svg.querySelectorAll('rect,line,text,path')) {
     if (e.closest('clipPath') || e.classList.contains('label')) continue;
     const tag = e.tagName;
     if (tag === 'line' && e.getAttribute('y1') === e.getAttribute('y2')) continue;
     if (tag === 'text' && readNumber(e, 'x') < left) continue;
-    if (tag === 'path') {
-      const g = document.createElementNS(NS, 'g');
-      g.setAttribute('clip-path', 'url(#plot)');
-      e.replaceWith(g);
-      g.append(e);
-    }
+    if (tag === 'path' && !e.classList.contains('dots')) e.setAttribute('clip-path', 'url(#plot)');
     const timed = e.classList.contains('tick') || (e.classList.contains('grid') && tag === 'line');
     moved.push({
       e,
@@ -49,8 +44,11 @@ function enableZoom(svg) {
       timed,
       x: readNumber(e, tag === 'line' ? 'x1' : 'x'),
       w: readNumber(e, 'width'),
+      d: e.getAttribute('d') ?? '',
     });
   }
+  /** @type {{ columns: number, rows: number, size: number, base: number, marks: Record<string, string>, cells: Record<string, number[]> }} */
+  const latencies = JSON.parse(svg.querySelector('.latencies')?.textContent ?? '');
   const axis = document.createElementNS(NS, 'g');
   svg.prepend(axis);
   const brush = document.createElementNS(NS, 'rect');
@@ -79,7 +77,7 @@ function enableZoom(svg) {
    * @param {number} to
    */
   function show(from, to) {
-    const span = Math.min(end, Math.max(to - from, end / 5000));
+    const span = Math.min(end, Math.max(to - from, end / 1000));
     const start = Math.min(Math.max(0, from), end - span);
     view = [start, start + span];
     const k = end / span;
@@ -88,23 +86,22 @@ function enableZoom(svg) {
     const at = (x) => left + (x - left - shift) * k;
     const whole = k < 1.0001;
     svg.classList.toggle('zoomed', !whole);
-    for (const { e, tag, timed, x, w } of moved) {
+    for (const { e, tag, timed, x, w, d } of moved) {
       if (timed) {
         setVisible(e, whole);
         continue;
       }
       if (tag === 'path') {
+        const isDots = e.classList.contains('dots');
         e.setAttribute(
-          'transform',
-          'matrix(' + k + ' 0 0 1 ' + (left - (left + shift) * k) + ' 0)',
+          'd',
+          whole ? d : isDots ? drawDots(e.classList[1] ?? '', at) : moveSteps(d, at),
         );
       } else if (tag === 'rect') {
-        const a = Math.max(left, at(x));
-        // The gap that separates adjacent faults must not grow, or it would look like a pause between them.
-        const limit = Number(e.parentElement?.dataset.limit);
-        const b = Math.min(right, Math.abs(limit - 1 - x - w) < 0.2 ? at(limit) - 1 : at(x + w));
-        setVisible(e, b >= a);
-        setAttributes(e, { x: a, width: Math.max(0, b - a) });
+        const [from, to] = whole ? [x, x + w] : placeSpan(e, x, w, at);
+        setVisible(e, to >= left && from <= right);
+        const a = Math.max(left, from);
+        setAttributes(e, { x: a, width: Math.max(0, Math.min(right, to) - a) });
       } else {
         const to = e.classList.contains('name')
           ? Math.max(left, at(x))
@@ -132,6 +129,47 @@ function enableZoom(svg) {
         detail: whole ? null : [view[0], view[1] > end * 0.9999 ? Infinity : view[1]],
       }),
     );
+  }
+
+  /**
+   * Returns the ends of a rectangle at the current scale. Its margin, its minimum width and the gap before the next fault do not
+   * grow, or they would misstate a duration.
+   * @param {Element} e
+   * @param {number} x
+   * @param {number} w
+   * @param {(x: number) => number} at
+   * @returns {[number, number]}
+   */
+  function placeSpan(e, x, w, at) {
+    const margin = readNumber(e, 'data-margin');
+    const from = at(x + margin) - margin;
+    const to = at(e.hasAttribute('data-to') ? readNumber(e, 'data-to') : x + w - margin) + margin;
+    const limit = at(Number(e.parentElement?.dataset.limit ?? Infinity)) - 1;
+    return [from, Math.max(Math.min(to, limit), from + Math.min(w, 2))];
+  }
+
+  /**
+   * Returns a step line at the current scale.
+   * @param {string} d
+   * @param {(x: number) => number} at
+   */
+  function moveSteps(d, at) {
+    return d.replaceAll(/([MH])([\d.]+)/g, (_, command, x) => command + at(Number(x)).toFixed(1));
+  }
+
+  /**
+   * @param {string} outcome
+   * @param {(x: number) => number} at
+   */
+  function drawDots(outcome, at) {
+    const { columns, rows, size, base, marks, cells } = latencies;
+    const dots = new Set();
+    for (const cell of cells[outcome] ?? []) {
+      const x = Math.round(at(left + ((Math.floor(cell / rows) + 0.5) / columns) * width));
+      if (x >= left && x <= right)
+        dots.add(`M${x} ${base - (cell % rows) * size - 1}${marks[outcome]}`);
+    }
+    return [...dots].join('');
   }
 
   /**

@@ -57,7 +57,14 @@ export function crashAnomaly(exit: TimedExit, panics: readonly Panic[]): Anomaly
         : formatPanicForm(panic, panic.isFatalLine ? form : undefined),
     why: `${node} ${event}${evidence}`,
     operations: [],
-    detail: { node, code, signal, log: lines, fatalLine: panic?.line ?? null },
+    detail: {
+      node,
+      code,
+      signal,
+      log: lines,
+      fatalLine: panic?.line ?? null,
+      timeNs: timeNs - (closedMs ?? 0) * 1e6,
+    },
   };
 }
 
@@ -114,7 +121,7 @@ export function findInternal({ broken }: RunEvents): Anomaly | undefined {
         ? `${consequence}The invariant ${name} does not hold, ${timeText}: ${text}.`
         : `A replica's state machine threw an error, ${timeText}: ${text}`,
     operations: [],
-    detail: { name },
+    detail: { name, timeNs },
   };
 }
 
