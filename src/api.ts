@@ -60,6 +60,7 @@ export {
   type RespReply,
   type SqlRows,
   type StartOptions,
+  type TargetState,
   type Knobs,
   type TlsSettings,
   type UrlSettings,

@@ -65,6 +65,7 @@ describe.each([...TARGETS, ...URLS])('%s', (name) => {
 
 test("ZooKeeper's logs are limited to at least twice their preallocation", async () => {
   const { logRotation = [] } = (await loadTarget('zookeeper')).value.knobs?.(undefined) ?? {};
-  const [limit, preallocation] = logRotation[0]?.args.map((arg) => Number(arg.split('=')[1])) ?? [];
+  const [limit, preallocation] =
+    logRotation[0]?.args?.map((arg) => Number(arg.split('=')[1])) ?? [];
   expect(limit).toBeGreaterThanOrEqual(2 * (preallocation as number));
 });

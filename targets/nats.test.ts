@@ -23,7 +23,7 @@ test.each(['2.9.10', '2.15.1'])(
     const { files } =
       nats.inMode?.('sync').program?.(node, { bootstrap: true, initialMembers: ['n1'] }) ?? {};
     for (const { args } of Object.values(nats.knobs?.(version) ?? {}).flat())
-      expect(files?.[String(args[0]).replace('--config=', '')]).toContain(
+      expect(files?.[String(args?.[0]).replace('--config=', '')]).toContain(
         '"sync_interval": "always"',
       );
   },

@@ -12,10 +12,10 @@ import type { NodeInfo, NodePlace, Responses, Target } from '../../src/api.ts';
  * SQLite, and the others forward to it. A node serves no data while /members/NODE is false.
  */
 const SERVER = `
-  const [name, host, ports, primary, pragma = ''] = process.argv.slice(1);
+  const { name, host, ports, primary, checkpoint = 1000 } = require('./server.json');
   const db = new (require('node:sqlite').DatabaseSync)('data.db');
   db.exec('pragma journal_mode=wal; pragma synchronous=full; create table if not exists kv(key primary key, value)');
-  db.exec(pragma.replace('--', 'pragma '));
+  db.exec('pragma wal_autocheckpoint=' + checkpoint);
   const get = (key) => db.prepare('select value from kv where key = ?').get(key)?.value ?? 'null';
   async function serve({ method, url, headers: { node = name } }, body) {
     if (primary) {
@@ -31,7 +31,7 @@ const SERVER = `
     const [status, text] = await result.catch((error) => [502, String(error)]);
     response.writeHead(status).end(text);
   }
-  for (const port of ports.split(',')) require('node:http').createServer(handle).listen(port, host);`;
+  for (const port of Object.values(ports)) require('node:http').createServer(handle).listen(port, host);`;
 
 const target: Target = {
   name: 'NAME',
@@ -44,15 +44,24 @@ const target: Target = {
 
   /**
    * Returns the command that starts a node. `places` has the host and the ports of every node, including this one. The
-   * node must bind its own, reach its peers at theirs, and keep its files in `dataDir`, where it starts.
+   * node must bind its own, reach its peers at theirs, and keep its files in `dataDir`, where it starts and finds its `configFiles`.
    */
-  program({ name, places = [] }) {
+  program({ name, places = [] }, { settings }) {
     const self = places.find((place) => place.name === name) as NodePlace;
     const first = places[0] as NodePlace;
-    const ports = `${self.ports['client']},${self.ports['peer']}`;
     const primary = first === self ? '' : `http://${first.host}:${first.ports['peer']}`;
-    return { command: process.execPath, args: ['--eval', SERVER, name, self.host, ports, primary] };
+    const configFiles = { 'server.json': JSON.stringify({ ...self, primary, ...settings }) };
+    return { command: process.execPath, args: ['--eval', SERVER], configFiles };
   },
+
+  /* If a node must be initialized or unlocked, do it here. This runs after every start, and is retried until it succeeds. */
+  // async afterStart(node, signal) {
+  //   // All hooks and clients of a cluster share its state, although they run in several processes.
+  //   const { name, clusterState } = node;
+  //   if (name === 'n1' && clusterState.get('token') === undefined)
+  //     await clusterState.set('token', await send(node, 'POST', '/init', undefined, signal));
+  //   await send(node, 'PUT', '/unlock', clusterState.get('token'), signal);
+  // },
 
   /** Checks whether a node is ready to serve requests, and throws if it is not. */
   ready: async (node, signal) => {
@@ -81,8 +90,8 @@ const target: Target = {
   /* If acknowledged writes survive a crash, a run also kills all nodes at once. Otherwise, declare 'memory'. */
   // survives: { data: 'disk' },
 
-  /* A server setting makes rare code run often, such as snapshots. hermes appends its `args` to those of `program`. */
-  // server settings: () => ({ checkpoints: [{ args: ['--wal_autocheckpoint=1'] }] }),
+  /* A server setting makes rare code run often, such as snapshots. `program` receives its `settings`, and hermes appends its `args`. */
+  // knobs: () => ({ checkpoints: [{ settings: { checkpoint: 1 } }] }),
 
   /* Most faults of a busy system then hit its leader. */
   // leader: async (nodes) => nodes[0]?.name,

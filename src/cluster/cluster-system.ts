@@ -20,13 +20,15 @@ import {
   readLogTail,
   type OwnedSupervisor,
 } from './supervisor/supervisor-client.ts';
+import { untilRestarted, withStartCheck } from './after-start.ts';
 import { awaitRecovery } from './await-recovery.ts';
 import { findDataMembers } from './data-members.ts';
 import { clientNodes, findNode } from './find-node.ts';
 import { type LoginOptions, Logins } from './logins.ts';
 import { CLIENT_TIMEOUT_MS, ClusterSession } from './session.ts';
 import { listLeaders, resolveLeader } from './resolve-leader.ts';
-import { untilListens, untilReady, untilResponds, untilSettled } from './until-ready.ts';
+import { type ProcessEvent, RestartMonitor } from './restart-monitor.ts';
+import { untilListens, untilReady, untilSettled } from './until-ready.ts';
 
 const STATUS_TIMEOUT_MS = 300;
 const PEEK_TIMEOUT_MS = 1_000;
@@ -71,6 +73,7 @@ export class ClusterSystem implements System {
   servers: System['servers'];
   readonly #options: ClusterSystemOptions;
   readonly #logins: Logins;
+  readonly #restarts: RestartMonitor;
   readonly #sessions: ClusterSession[] = [];
   readonly #timers = new Set<() => void>();
   readonly #listeners: ((event: SystemEvent) => void)[] = [];
@@ -92,13 +95,17 @@ export class ClusterSystem implements System {
   #supervisorExited = false;
 
   constructor(options: ClusterSystemOptions) {
-    this.#options = options;
+    // Nodes that hermes did not start have no supervisor.
+    const checked =
+      options.client.name === '' ? options.target : withStartCheck(options.target, options.client);
+    this.#options = { ...options, target: checked };
+    this.#restarts = new RestartMonitor(checked, this.#stopping.signal);
     this.#logins = new Logins(options);
     this.infos = options.infos;
     this.nodes = options.infos.map(({ name }) => name);
     this.capabilities = options.capabilities;
     this.startupMs = options.startupMs;
-    options.client.onEvent = (event) => this.#emit(event as SystemEvent);
+    options.client.onEvent = (event) => this.#receive(event as SystemEvent | ProcessEvent);
     void options.client.closed.then(() => this.#onSupervisorExit());
     if (options.target.peek !== undefined) this.peek = this.#peek;
     if (options.target.settled !== undefined || this.#outlivesRun) this.settled = this.#settled;
@@ -211,6 +218,10 @@ export class ClusterSystem implements System {
       nodes.map((node) => untilReady(this.#options.target, findNode(this.infos, node), deadline)),
     );
     return nodes.filter((_, i) => results[i]?.status === 'rejected');
+  }
+
+  describeUnready(): string | undefined {
+    return this.#restarts.describeUnready();
   }
 
   /** A plan relies on this only in the runtimes of `seesDiskWrites`. */
@@ -344,7 +355,7 @@ export class ClusterSystem implements System {
     const timeout = AbortSignal.timeout(Math.round(RESTART_TIMEOUT_MS * Math.max(1, timeScale)));
     try {
       const deadline = AbortSignal.any([timeout, this.#stopping.signal]);
-      await Promise.all(probed.map((node) => untilResponds(target, node, deadline)));
+      await Promise.all(probed.map((node) => untilRestarted(target, client, node, deadline)));
       await Promise.all(stores.map(({ name }) => untilListens(client, name, deadline)));
       if (kind === 'upgrade') await untilSettled(target, this.infos, deadline);
       return report;
@@ -400,6 +411,14 @@ export class ClusterSystem implements System {
       (error: Error) => done(error.message),
     );
   };
+
+  #receive(event: SystemEvent | ProcessEvent): void {
+    if (event.type !== 'process') return this.#emit(event);
+    const node = this.infos.find(({ name }) => name === event.node);
+    // If several runs share a cluster, the one that started it polls for all.
+    if (node !== undefined && !this.#options.queuesLogins)
+      void this.#restarts.observe(node, event.isUp);
+  }
 
   #emit(event: SystemEvent): void {
     if (event.type === 'note') {

@@ -17,6 +17,7 @@ import type { NodeInfo } from './target/node-info.ts';
 import type { RuntimeOptions, Timing } from './runtime.ts';
 import type { System } from './system.ts';
 import type { Target } from './target.ts';
+import { withStartCheck } from './after-start.ts';
 import { ClusterSystem } from './cluster-system.ts';
 import type { SupervisorConfig } from './supervisor/supervisor-config.ts';
 import {
@@ -73,6 +74,12 @@ export async function openCluster(
   const password = record?.state?.password ?? choosePassword(target, settings);
   rememberSecrets({ ...process.env, CLUSTER_PASSWORD: password });
   const spec = getSpec(target);
+  const hasStartHook = target.afterStart !== undefined;
+  if (hasStartHook && spec.kind === 'other')
+    throw new UserError(
+      `the target ${target.name} was given as an object, so the cluster's supervisor cannot run its afterStart().`,
+      'Export the target from a file, and pass the path of that file.',
+    );
   if (spec.kind === 'module') redactArguments(spec.args ?? []);
   const config = {
     ...settings,
@@ -95,6 +102,7 @@ export async function openCluster(
     dataFiles: target.dataFiles,
     hasUpgrade: options.upgrade !== undefined,
     hasFaultPoints: !isThirdParty(target),
+    hasStartHook,
     mayExit: parseDeclaredExits(target.mayExit),
     frames: getFramesSpec(target),
     target: spec,
@@ -305,7 +313,8 @@ async function open(
       const awaited = nodes?.map((node) => findNode(all, node)) ?? infos;
       const onWait: OnWait = (reason) => onPhase(phase, reason);
       const readyMs = timeouts.ready * timeScale;
-      await waitUntilAllReady(target, awaited, readyMs, config.logDir, stop, onWait);
+      const checked = withStartCheck(target, client);
+      await waitUntilAllReady(checked, awaited, readyMs, config.logDir, stop, onWait);
     }
     system.startupMs = Math.round(system.nowNs() / 1e6);
     await Promise.race([client.call('recordStartup', { ms: system.startupMs }), stop]);

@@ -13,6 +13,7 @@ import { parseAddressList, parsePairs } from './target/address.ts';
 import { getSpec } from './target/target-spec.ts';
 import { ClusterSystem, type ClusterSystemOptions } from './cluster-system.ts';
 import { setUp, tearDown, withDefaultTeardown } from './target-hooks.ts';
+import { StateCopy } from './target/target-state.ts';
 import { untilReady } from './until-ready.ts';
 import { waitAtMost } from '../base/timers.ts';
 
@@ -41,9 +42,11 @@ export function parseAddresses(
     outside: host,
     ports: { client: port },
   }));
+  const clusterState = new StateCopy();
   return endpoints.map(({ name, host, port }) => ({
     name,
     run,
+    clusterState,
     host,
     port,
     listen: { host, port, peerPort: port },

@@ -71,6 +71,8 @@ export interface System {
   includeDataMembers?(ms: number): Promise<void>;
   /** Waits up to `ms` milliseconds for the nodes to be ready, and resolves with those that are not. A simulated system does not have it. */
   awaitReady?(nodes: readonly NodeName[], ms: number): Promise<NodeName[]>;
+  /** Returns the last error of `afterStart` or `ready` on a restarted node that is late. A simulated system does not have it. */
+  describeUnready?(): string | undefined;
   onEvent(fn: (event: SystemEvent) => void): void;
   /** Resolves after `finish()` is called. The simulator advances virtual time until then. */
   run(): Promise<void>;

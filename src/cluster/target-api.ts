@@ -11,6 +11,7 @@ export { UserError } from '../base/user-error.ts';
 export type { SqlRows } from './target/sql-access.ts';
 export type { Client } from './target/client.ts';
 export type { Endpoint, NodeInfo, NodePlace } from './target/node-info.ts';
+export type { TargetState } from './target/target-state.ts';
 export type { Knobs, Target } from './target.ts';
 export type { Program, StartOptions } from './target/program.ts';
 export { advertisedAddress, dial } from './target/dial.ts';

@@ -57,6 +57,13 @@ export interface Target<V = Value> {
    * `node.password`, which `program` must set up. With `--address`, that is the value of the variable.
    */
   readonly passwordVariable?: string;
+  /**
+   * Runs after every start of a node, whatever caused it, for example to initialize or unseal the node. hermes retries it
+   * until it succeeds, and only then calls `ready`. It runs in the cluster's supervisor, which is another process, so it
+   * must share values through `node.clusterState`.
+   */
+  afterStart?(node: NodeInfo, signal: AbortSignal): Promise<void>;
+  /** Rejects until the node can serve requests. hermes polls it after every start. */
   ready(node: NodeInfo, signal: AbortSignal): Promise<void>;
   /**
    * Prepares the system, for example by creating a schema. It is called once, after all nodes are ready and before the
@@ -197,8 +204,10 @@ export type Knobs = Readonly<Record<string, readonly KnobValue[]>>;
 
 export interface KnobValue {
   /** Additional arguments of the server, as with `--arg`. */
-  readonly args: readonly string[];
-  /** Replaces the target's `failoverMs`, if the arguments change it. */
+  readonly args?: readonly string[];
+  /** Values that `program` receives as `start.settings`, for example to put them into its `configFiles`. */
+  readonly settings?: Readonly<Record<string, string | number | boolean>>;
+  /** Replaces the target's `failoverMs`, if the value changes it. */
   readonly failoverMs?: number;
 }
 

@@ -84,7 +84,8 @@ export async function untilSettled(
   await poll(async () => target.settled?.(nodes, signal), 'the system has not recovered', signal);
 }
 
-async function poll(
+/** Repeats `probe` until it succeeds. If `signal` aborts, rejects with `failure` and the last error. */
+export async function poll(
   probe: () => unknown,
   failure: string,
   signal: AbortSignal,

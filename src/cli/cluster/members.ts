@@ -3,6 +3,7 @@ import { capitalize, duration, plural } from '../../base/format.ts';
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
+import { withStartCheck } from '../../cluster/after-start.ts';
 import type { NodeInfo } from '../../cluster/target/node-info.ts';
 import type { Target } from '../../cluster/target.ts';
 import type { SupervisorClient } from '../../cluster/supervisor/supervisor-client.ts';
@@ -56,7 +57,8 @@ export async function joinNode(
         ? await addNode(supervisor, before, cluster, observer)
         : await ensureRunning(supervisor, description, target, name);
     observer.onState(describeOpenJoin(node.name, before, cluster));
-    const status = await waitUntilMember(target, node, { ...description, ...before }, observer);
+    const checked = withStartCheck(target, supervisor);
+    const status = await waitUntilMember(checked, node, { ...description, ...before }, observer);
     const ms = Math.round(performance.now() - startedAt);
     const keys = status.keys['all'] ?? 0;
     const address = `${node.host}:${node.port}`;

@@ -4,6 +4,7 @@ import { duration } from '../../base/format.ts';
 import { nodeName } from '../../base/node-name.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
+import { withStartCheck } from '../../cluster/after-start.ts';
 import type { ClusterDescription } from '../../cluster/supervisor/supervisor-config.ts';
 import {
   type ChangeableTarget,
@@ -118,7 +119,12 @@ export async function replaceNode(
     const lostVoters = before.areFixed ? listLostVoters(name, description) : [];
     const node = await addNode(supervisor, before, cluster, observer);
     observer.onState(`${describeOpenJoin(node.name, before, cluster)}. ${name} is unchanged`);
-    await waitUntilMember(target, node, { ...description, ...before }, observer);
+    await waitUntilMember(
+      withStartCheck(target, supervisor),
+      node,
+      { ...description, ...before },
+      observer,
+    );
     observer.onPhase(`waiting for a view without ${name}`);
     const check = `To check: hermes cluster status${flag}`;
     observer.onState(`${node.name} has joined, but ${name} may still be a member. ${check}`);

@@ -8,6 +8,7 @@ import { mkdirSync } from 'node:fs';
 import { duration, plural } from '../../base/format.ts';
 import type { NodeName, NodeStatus } from '../../base/operation.ts';
 import { UserError } from '../../base/user-error.ts';
+import { withStartCheck } from '../../cluster/after-start.ts';
 import type { ClusterDescription } from '../../cluster/supervisor/supervisor-config.ts';
 import type { Target } from '../../cluster/target.ts';
 import { restoreTarget } from '../../cluster/target/restore-target.ts';
@@ -119,7 +120,8 @@ export async function resetCluster(
     await protectData(await heal());
     onPhase('waiting for all nodes to serve');
     const deadline = AbortSignal.any([signal, AbortSignal.timeout(READY_TIMEOUT_MS)]);
-    await Promise.all(infos.map((info) => untilReady(target, info, deadline))).catch(
+    const checked = withStartCheck(target, supervisor);
+    await Promise.all(infos.map((info) => untilReady(checked, info, deadline))).catch(
       (error: Error) => {
         if (signal.aborted) throw signal.reason;
         throw new UserError(

@@ -3,6 +3,7 @@ import { capitalize, duration, plural } from '../../base/format.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { sleep } from '../../base/timers.ts';
 import { UserError } from '../../base/user-error.ts';
+import { withStartCheck } from '../../cluster/after-start.ts';
 import { clientNodes } from '../../cluster/find-node.ts';
 import type { ClusterDescription } from '../../cluster/supervisor/supervisor-config.ts';
 import {
@@ -11,7 +12,8 @@ import {
   withSupervisor,
 } from '../../cluster/supervisor/with-supervisor.ts';
 import { restoreTarget } from '../../cluster/target/restore-target.ts';
-import { untilResponds } from '../../cluster/until-ready.ts';
+import type { Target } from '../../cluster/target.ts';
+import { untilResponds, watchRetries } from '../../cluster/until-ready.ts';
 import {
   describePhase,
   POLL_INTERVAL_MS,
@@ -49,9 +51,11 @@ export async function restartNodes(
       `the restart continues. To follow it: hermes cluster status --watch${nameFlag(cluster)}`,
     );
     const description = await supervisor.call('describe', {});
+    const restored = await restoreTarget(description.target);
+    const target = restored && withStartCheck(restored, supervisor);
     const lines: string[] = [];
     for (const node of nodes)
-      lines.push(`${node} restarted${await waitUntilServing(description, node, observer)}`);
+      lines.push(`${node} restarted${await waitUntilServing(description, target, node, observer)}`);
     return { nodes, lines };
   });
 }
@@ -59,14 +63,15 @@ export async function restartNodes(
 /** Waits while a restarted node makes progress, and describes it. Throws a `UserError` unless it serves or has left. */
 async function waitUntilServing(
   description: ClusterDescription,
+  target: Target | undefined,
   name: NodeName,
   { onPhase, signal }: ProgressObserver,
 ): Promise<string> {
   const flag = nameFlag(description.name);
-  const target = await restoreTarget(description.target);
   const [node] = clientNodes([requireNode(description, name)]);
   if (target === undefined || node === undefined) return '';
   const deadline = AbortSignal.any([signal, AbortSignal.timeout(RESPONSE_TIMEOUT_MS)]);
+  watchRetries(deadline, (reason) => onPhase(`${name}: starting`, reason));
   await untilResponds(target, node, deadline).catch(({ message }: Error) => {
     throw new UserError(
       `${name} was restarted but does not respond.`,

@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { redactAddresses } from '../../base/secrets.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
+import { withStartCheck } from '../../cluster/after-start.ts';
 import {
   COMPOSE_TIMEOUTS_MS,
   composeRuntime,
@@ -154,7 +155,7 @@ export async function awaitResumed(
   const timeout = AbortSignal.timeout(Math.ceil(timeoutMs * Math.max(1, timeScale)));
   const ready = async (node: NodeInfo, attempt: AbortSignal): Promise<void> => {
     try {
-      await target.ready(node, attempt);
+      await withStartCheck(target, supervisor).ready(node, attempt);
     } catch (error) {
       if ((await fetchStatus(target, node))?.state === 'left') return;
       const now = (await supervisor.call('describe', {})).nodes;

@@ -6,7 +6,7 @@ import type { StoredRecipe } from '../../search/diagnosis/recipe-files.ts';
 import { repeatRecipe, type Repetition } from '../../search/replay/repeat-recipe.ts';
 import { translateServerSettings } from '../../search/replay/translate-server-settings.ts';
 import type { Recipe } from '../../search/diagnosis/recipe.ts';
-import type { Knobs } from '../../runner/plan/plan-server-settings.ts';
+import { type Knobs, readServerSettings } from '../../runner/plan/plan-server-settings.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { TestSetup } from '../../runner/setup/test-setup.ts';
 import { freshSeed } from '../../runner/fuzz-batch.ts';
@@ -84,7 +84,7 @@ export async function replayRecipe(
 
 function adaptRecipe(recipe: Recipe, { context: { subject, build } }: TestSetup): Recipe {
   const listServerSettings = (version: string | undefined): Knobs =>
-    subject.target.knobs?.(version) ?? {};
+    readServerSettings(subject.target, version);
   return translateServerSettings(
     recipe,
     listServerSettings(recipe.plan.build?.version),

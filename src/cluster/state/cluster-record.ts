@@ -34,6 +34,8 @@ export interface ClusterState {
   /** The value of `NodeInfo.cluster`. The secret of the peers is not stored, because all of them can get a new one. */
   readonly identity?: string | undefined;
   readonly password?: string | undefined;
+  /** The entries of `NodeInfo.clusterState`. */
+  readonly targetState?: [name: string, value: string][];
   readonly basePort: number;
   readonly nextId: number;
   readonly founders: readonly NodeName[];

@@ -10,12 +10,14 @@ import { LIST_SOCKETS, parseListeningPorts } from '../listening-ports.ts';
 import type { Cluster } from './cluster.ts';
 import { fetchStatuses } from './fetch-statuses.ts';
 import type { ProgramFaults } from './program-faults.ts';
+import type { StartHooks } from './start-hooks.ts';
 import type { SupervisorConfig } from './supervisor-config.ts';
 
 export interface FaultSiteContext {
   readonly cluster: Cluster;
   readonly programs: ProgramFaults;
   readonly members: Members;
+  readonly hooks: StartHooks;
   readonly config: SupervisorConfig;
   target(): Promise<Target>;
 }
@@ -76,6 +78,7 @@ async function isServing(context: FaultSiteContext, node: NodeName): Promise<boo
   const target = await context.target().catch(() => undefined);
   const info = findNode(context.cluster.infos, node);
   try {
+    context.hooks.check(node);
     if (clientNodes([info]).length > 0)
       await target?.ready(info, AbortSignal.timeout(READY_TIMEOUT_MS));
     return await listensLikeGroup(context, node);

@@ -12,6 +12,7 @@ import type { NodeInfo } from '../target/node-info.ts';
 import type { Target } from '../target.ts';
 import { buildNodeCommands } from '../target/node-commands.ts';
 import { getClusterId, getSecret, isReplica } from '../target/target-spec.ts';
+import { StateCopy, type StateEntries } from '../target/target-state.ts';
 import type { Command, Driver, DriverEvent, Programs } from '../driver.ts';
 import type { Exit } from '../exits/assess-exit.ts';
 import { findNode } from '../find-node.ts';
@@ -37,8 +38,15 @@ export class Cluster {
   /** The members that left the cluster and whose process was then stopped. */
   readonly left: Set<NodeName>;
   basePort = 0;
-  /** Called whenever a member starts again, whatever the cause. */
-  onRestart: (node: NodeName) => void = () => {};
+  readonly targetState: StateCopy = new StateCopy((name, value) =>
+    this.#replaceTargetState([...this.targetState.entries(), [name, value]]),
+  );
+  /** Called whenever a member starts, whatever the cause. */
+  onStart: (node: NodeName, isRestart: boolean) => void = () => {};
+  /** Called whenever a member's process has ended. */
+  onDown: (node: NodeName) => void = () => {};
+  /** Called whenever `targetState` has changed. */
+  onTargetState: () => void = () => {};
   /** Called if the supervisor has stopped a member that cannot continue. */
   onExit: (exit: Exit) => void = () => {};
   /** Called whenever `state` has changed. */
@@ -64,6 +72,7 @@ export class Cluster {
     const resumed = config.record?.state;
     this.founders = resumed?.founders ?? config.nodes;
     this.left = new Set(resumed?.left);
+    this.targetState.replace(resumed?.targetState ?? []);
     this.#identity = getClusterId(config.secret);
     this.#nextId =
       resumed?.nextId ?? Math.max(...config.nodes.map((node) => nodeId(node) ?? 0)) + 1;
@@ -78,7 +87,7 @@ export class Cluster {
   }
 
   get infos(): readonly NodeInfo[] {
-    return toNodeInfos(this.#current(), this.#config, this.#identity);
+    return toNodeInfos(this.#current(), this.#config, this.#identity, this.targetState);
   }
 
   /** Everything that a later supervisor needs to know about the members. */
@@ -89,7 +98,16 @@ export class Cluster {
       return { node, ports, host, peerPort, proxyPorts };
     });
     const left = [...this.left];
-    return { identity: this.#identity, basePort, nextId: this.#nextId, founders, left, members };
+    const targetState = this.targetState.entries();
+    return {
+      identity: this.#identity,
+      targetState,
+      basePort,
+      nextId: this.#nextId,
+      founders,
+      left,
+      members,
+    };
   }
 
   describe(): readonly MemberDescription[] {
@@ -110,7 +128,14 @@ export class Cluster {
     for (const port of this.#forwardedPorts.get(member.node) ?? [])
       if (event.state === 'down') port.close();
       else if (hasStarted) this.#reopen(member.node, port).catch(() => {});
-    if (hasStarted && ++member.starts > 1) this.onRestart(member.node);
+    if (hasStarted) this.onStart(member.node, ++member.starts > 1);
+    else if (event.state === 'down') this.onDown(member.node);
+  }
+
+  #replaceTargetState(entries: StateEntries): void {
+    this.targetState.replace(entries);
+    this.onTargetState();
+    this.onChange();
   }
 
   /** If another process has taken the port, the member exits, as it would if it had to bind the port itself. */
@@ -318,7 +343,7 @@ export class Cluster {
       this.left.clear();
       this.founders = nodes;
       this.#identity = getClusterId(getSecret(target));
-      this.onChange();
+      this.#replaceTargetState([]);
       const { infos } = this;
       await Promise.all(
         infos.map((info) => this.start(info.name, buildNodeCommands(target, info, nodes))),

@@ -44,7 +44,7 @@ async function main(config: SupervisorConfig): Promise<void> {
   const supervisor: Supervisor = new Supervisor(config, driver);
   const stop = async (): Promise<void> => {
     // A server may log a credential before a client learns it. A parent that has stopped the cluster masks those lines itself.
-    const masksLogs = hasCredentials && !supervisor.isStopping;
+    const masksLogs = (hasCredentials || supervisor.hasTargetState) && !supervisor.isStopping;
     await supervisor.stop();
     if (masksLogs) await redactLogs(config.logDir);
   };

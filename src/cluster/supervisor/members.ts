@@ -49,6 +49,7 @@ export function toNodeInfos(
   all: readonly Member[],
   { name: run, dir, ports: names, layout, password }: SupervisorConfig,
   cluster: string | undefined,
+  clusterState: NodeInfo['clusterState'],
 ): NodeInfo[] {
   const fixedPorts = new Map(layout?.processes?.ports);
   const members = all.map((member) => {
@@ -80,6 +81,7 @@ export function toNodeInfos(
   return members.map(({ node, host, ports: [port = 0], peerPort, socket, dataDir, proxies }) => ({
     name: node,
     run,
+    clusterState,
     host: LOOPBACK,
     port,
     listen: { host, port, peerPort },

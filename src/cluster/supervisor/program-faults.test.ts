@@ -2,6 +2,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { NodeName } from '../../base/operation.ts';
 import { waitUntil } from '../../base/timers.ts';
 import type { Injection } from '../../nemesis/fault.ts';
+import { StateCopy } from '../target/target-state.ts';
 import type { NodeInfo } from '../target/node-info.ts';
 import type { Target } from '../target.ts';
 import { ProgramFaults } from './program-faults.ts';
@@ -11,6 +12,7 @@ const info = (name: NodeName): NodeInfo => ({
   run: 'r',
   host: '',
   port: 0,
+  clusterState: new StateCopy(),
   listen: { host: '', port: 0, peerPort: 0 },
   dataDir: '',
   peers: [],

@@ -21,20 +21,40 @@ import {
 import { removeClusterDirectory } from '../state/data-directory.ts';
 import { describeSavedData, getStartScript, moveDataAside } from '../state/saved-data.ts';
 import { clusterDir, clusterNames, FILES, makeStateRoot } from '../state/state-directory.ts';
+import { StateCopy, type StateEntries } from '../target/target-state.ts';
 import { withTimeout } from '../../base/timers.ts';
 import type { ControlCalls, ClusterDescription, SupervisorConfig } from './supervisor-config.ts';
 
 /** A directory younger than this that has no listener belongs to a supervisor that is still starting. */
 const STARTUP_GRACE_MS = 2_000;
 const START_TIMEOUT_MS = 30_000;
+const CALLS_WITH_NODES = new Set<keyof ControlCalls>(['describe', 'prepare', 'add', 'refound']);
 
 export class SupervisorClient extends Rpc<ControlCalls> {
   /** The cluster name. */
   readonly name: string;
+  readonly #clusterState: StateCopy;
 
   constructor(name: string, socket: Socket) {
-    super(socket, socket);
+    const state = new StateCopy((key, value) => store(key, value));
+    // The supervisor's only call sends the target's state.
+    super(socket, socket, (_, entries) => state.replace(entries as StateEntries));
+    const store = (key: string, value: string): Promise<void> =>
+      this.call('setState', { name: key, value });
     this.name = name;
+    this.#clusterState = state;
+  }
+
+  /** Gives the nodes in a response this connection's copy of the target's state, which JSON does not carry. */
+  override async call<K extends keyof ControlCalls>(
+    op: K,
+    args: ControlCalls[K]['args'],
+  ): Promise<ControlCalls[K]['result']> {
+    const result = await super.call(op, args);
+    const nodes = op === 'describe' ? (result as ClusterDescription).nodes : [result].flat();
+    if (CALLS_WITH_NODES.has(op))
+      for (const node of nodes) Object.assign(node as object, { clusterState: this.#clusterState });
+    return result;
   }
 }
 

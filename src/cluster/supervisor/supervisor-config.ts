@@ -35,6 +35,7 @@ export interface SupervisorConfig
   /** The target's `dataFiles`, and whether it has `faults`. The supervisor cannot reload every target. */
   readonly dataFiles?: readonly string[] | undefined;
   readonly hasFaultPoints: boolean;
+  readonly hasStartHook?: boolean;
   readonly mayExit?: readonly DeclaredExit[];
   /** The factor of `--time-scale`. */
   readonly timeScale?: number | undefined;
@@ -116,6 +117,10 @@ export interface ControlCalls {
   awaitWrite: { args: { node: NodeName }; result: boolean };
   /** Returns whether a member serves, even if no client connects to it. */
   serves: { args: { node: NodeName }; result: boolean };
+  /** Fails with the last error of the target's `afterStart`, unless that has succeeded since the member's latest start. */
+  checkStart: { args: { node: NodeName }; result: void };
+  /** Stores a value of `NodeInfo.clusterState`. The caller's copy is updated before the response. */
+  setState: { args: { name: string; value: string }; result: void };
   loadTarget: { args: Record<never, never>; result: void };
   /** Starts the members of a resumed cluster on their data. */
   resume: { args: Record<never, never>; result: void };

@@ -16,13 +16,15 @@ import type { NodeInfo } from '../target/node-info.ts';
 import type { SystemEvent } from '../system.ts';
 import type { Target } from '../target.ts';
 import { nameOfSpec, restoreTarget } from '../target/restore-target.ts';
-import type { TargetSecret, TargetSpec } from '../target/target-spec.ts';
+import { isReplica, type TargetSecret, type TargetSpec } from '../target/target-spec.ts';
 import { createHandler, createObjectHandler, type Methods, Rpc } from '../control/rpc.ts';
 import type { Driver, DriverEvent } from '../driver.ts';
 import { namesUnsupportedError } from '../disk/unsupported-calls.ts';
 import { findExitError } from '../exits/classify-exit.ts';
 import { matchDeclared } from '../exits/declared-exits.ts';
 import { type ExitEvent, assessExit } from '../exits/assess-exit.ts';
+import { clientNodes } from '../find-node.ts';
+import type { ProcessEvent } from '../restart-monitor.ts';
 import { hasRecord, markStopped, writeRecord } from '../state/cluster-record.ts';
 import { removeClusterDirectory } from '../state/data-directory.ts';
 import { FILES } from '../state/state-directory.ts';
@@ -33,6 +35,7 @@ import { createClusterFaultSite } from './cluster-fault-site.ts';
 import { ClusterMembers } from './cluster-members.ts';
 import { serveProgram } from './serve-program.ts';
 import { ProgramFaults } from './program-faults.ts';
+import { StartHooks } from './start-hooks.ts';
 import type { ClusterDescription, ControlCalls, SupervisorConfig } from './supervisor-config.ts';
 
 const RESTART_DELAY_MS = 500;
@@ -42,11 +45,13 @@ export class Supervisor {
   kept = false;
   readonly #config: SupervisorConfig;
   readonly #startedAt = Date.now();
+  readonly #connections = new Set<Rpc>();
   readonly #listeners = new Set<Rpc>();
   readonly #stopping = new AbortController();
   readonly #cluster: Cluster;
   readonly #programFaults: ProgramFaults;
   readonly #members: ClusterMembers;
+  readonly #hooks: StartHooks;
   readonly #site: FaultSite;
   readonly #engine: FaultEngine;
   readonly #faults: ActiveFaults;
@@ -77,9 +82,24 @@ export class Supervisor {
       keptDown: (node) => engine.keepsDown(node),
       emit: (event) => this.#emit(event),
     });
-    this.#site = createClusterFaultSite({ cluster, programs, members, config, target });
+    const timeScale = Math.max(1, config.timeScale ?? 1);
+    const hooks = new StartHooks({
+      target,
+      signal,
+      timeScale,
+      listNodes: () => (config.hasStartHook ? clientNodes(cluster.infos) : []),
+      emit: (event) => this.#emit(event),
+    });
+    this.#site = createClusterFaultSite({ cluster, programs, members, hooks, config, target });
     const engine = new FaultEngine(this.#site);
-    cluster.onRestart = (node) => void programs.restarted(node).catch(() => {});
+    cluster.onStart = (node, isRestart) => this.#onStart(node, isRestart);
+    cluster.onDown = (node) => {
+      hooks.onDown(node);
+      this.#emitProcess(node, false);
+    };
+    cluster.onTargetState = () => {
+      for (const rpc of this.#connections) this.#sendTargetState(rpc);
+    };
     cluster.onExit = (exit) => this.handleEvent({ type: 'exit', ...exit });
     cluster.onChange = () => {
       if (this.kept && hasRecord(config.dir)) this.#writeRecord();
@@ -89,6 +109,7 @@ export class Supervisor {
     this.#cluster = cluster;
     this.#programFaults = programs;
     this.#members = members;
+    this.#hooks = hooks;
     this.#engine = engine;
     this.#faults = new ActiveFaults(engine, FILES.faults(config.dir), signal);
     this.#faults.onManualFault = (change) => this.#emit({ type: 'manual-fault', ...change });
@@ -106,6 +127,30 @@ export class Supervisor {
       void this.stop().then(() => process.exit(1));
     } else if (event.type === 'network') void this.#changeNetwork(event);
     else if (event.type !== 'state') this.#emit(event);
+  }
+
+  /** Every start passes through here, because the driver also reports those that hermes did not ask for. */
+  #onStart(node: NodeName, isRestart: boolean): void {
+    void this.#hooks.onStart(node, isRestart);
+    if (!isRestart) return;
+    this.#programFaults.restarted(node).catch(() => {});
+    this.#emitProcess(node, true);
+  }
+
+  /** An application is spared further probes, which would count among its requests. The built-in store reports its status. */
+  #emitProcess(node: NodeName, isUp: boolean): void {
+    const { layout, target, hasStartHook } = this.#config;
+    if (hasStartHook || (layout === undefined && !isReplica(target)))
+      this.#emit({ type: 'process', node, isUp });
+  }
+
+  #sendTargetState(rpc: Rpc): void {
+    rpc.call('replaceState', this.#cluster.targetState.entries()).catch(() => {});
+  }
+
+  /** Whether the target has stored values, which may be secrets. */
+  get hasTargetState(): boolean {
+    return this.#cluster.targetState.entries().length > 0;
   }
 
   /** Adds the circumstances that only the supervisor knows. */
@@ -166,7 +211,10 @@ export class Supervisor {
         return handle(op, args);
       });
       const handle = createHandler('the supervisor', this.#methods(rpc));
+      this.#connections.add(rpc);
+      if (this.hasTargetState) this.#sendTargetState(rpc);
       void rpc.closed.then(() => {
+        this.#connections.delete(rpc);
         this.#listeners.delete(rpc);
         this.#faults.healFaultsOfRun(rpc).catch(() => {});
       });
@@ -234,6 +282,8 @@ export class Supervisor {
       disk: ({ node, request }) => toPromise(requireDisks(this.#site).request(node, request)),
       awaitWrite: ({ node }) => cluster.awaitWrite(node),
       serves: ({ node }) => toPromise(this.#site.serves(node)),
+      checkStart: ({ node }) => this.#hooks.check(node),
+      setState: ({ name, value }) => cluster.targetState.set(name, value),
       // A target that cannot be loaded is reported by the first fault that needs it.
       loadTarget: () =>
         this.#getTarget().then(
@@ -326,7 +376,7 @@ export class Supervisor {
     };
   }
 
-  #emit(event: SystemEvent): void {
+  #emit(event: SystemEvent | ProcessEvent): void {
     for (const rpc of this.#listeners) rpc.emit(event);
   }
 }

@@ -1,8 +1,10 @@
 /** The user's choice of mode, build and arguments for an external system. */
-import type { Target } from '../target.ts';
+import type { KnobValue, Target } from '../target.ts';
 import type { Build } from '../runtime.ts';
-import { withBuild, withProgram } from './find-program.ts';
+import { withBuild } from './find-program.ts';
 import { type ModuleSpec, getSpec, withSpec } from './target-spec.ts';
+
+const SETTING = /^setting:([^=]+)=(.*)$/s;
 
 interface TargetChoices {
   readonly mode?: string | undefined;
@@ -24,14 +26,7 @@ export function configureTarget(
     (operations && inMode.forOperations?.(operations)) ?? inMode,
     build,
   );
-  const configured =
-    args === undefined
-      ? targetWithBuild
-      : withProgram(targetWithBuild, (program) => ({
-          ...program,
-          args: [...program.args, ...args],
-          ...(program.env && { env: withoutFlags(program.env, target.name, args) }),
-        }));
+  const configured = args === undefined ? targetWithBuild : withArguments(targetWithBuild, args);
   const spec = getSpec(target);
   const choices: Pick<ModuleSpec, 'mode' | 'build' | 'args'> = {
     ...(mode !== undefined && { mode }),
@@ -42,6 +37,31 @@ export function configureTarget(
     configured,
     spec.kind === 'module' || spec.kind === 'url' ? { ...spec, ...choices } : spec,
   );
+}
+
+/** Lists the arguments that select the value of a server setting. Plans and recipes thus store `settings` like any others. */
+export function listArguments({ args = [], settings = {} }: KnobValue): string[] {
+  return [...args, ...Object.entries(settings).map(([name, value]) => `setting:${name}=${value}`)];
+}
+
+/** Passes the settings among the arguments to `program`, and appends the others to its result. */
+function withArguments(target: Target, all: readonly string[]): Target {
+  const { program } = target;
+  if (program === undefined) return target;
+  const pairs = all.map((arg) => SETTING.exec(arg)?.slice(1)).filter((pair) => pair !== undefined);
+  const settings: Record<string, string> = Object.fromEntries(pairs);
+  const args = all.filter((arg) => !SETTING.test(arg));
+  return {
+    ...target,
+    program(node, start) {
+      const original = program.call(target, node, { ...start, settings });
+      return {
+        ...original,
+        args: [...original.args, ...args],
+        ...(original.env && { env: withoutFlags(original.env, target.name, args) }),
+      };
+    },
+  };
 }
 
 /**

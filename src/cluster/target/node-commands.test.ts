@@ -1,7 +1,13 @@
+import { execFileSync } from 'node:child_process';
+import { statSync, utimesSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { testDirectory } from '../../history/directory.case.ts';
 import type { Target } from '../target.ts';
-import { describeServers } from './node-commands.ts';
+import { configureTarget, listArguments } from './configure-target.ts';
+import { buildNodeCommands, describeServers } from './node-commands.ts';
 import type { NodeInfo } from './node-info.ts';
+import type { StartOptions } from './program.ts';
 
 test("the server's command line is quoted, and its secrets are masked", () => {
   const args = ['--save', '', '--requirepass', "it's-private", '--peer=db://app:hunter22@n2'];
@@ -46,4 +52,35 @@ test.each([
   expect(describeServers({ program } as unknown as Target, [{ name: 'n1' } as NodeInfo])).toEqual([
     { node: 'n1', command: 'db', files: { a: expected, b: expected } },
   ]);
+});
+
+test('a configuration file follows the settings at every start, and is written only if it differs', () => {
+  const dataDir = testDirectory();
+  const target = {
+    name: 'db',
+    program: (_: NodeInfo, { settings }: StartOptions) => ({
+      command: 'cat',
+      args: ['etc/db.conf', 'copy'],
+      configFiles: { 'etc/db.conf': `it's $1 ${settings?.['size'] ?? '%s'}\n\n` },
+      before: [['cp', 'etc/db.conf', 'copy']],
+    }),
+  } as unknown as Target;
+  const run = (args: readonly string[]): string => {
+    const info = { name: 'n1', dataDir } as NodeInfo;
+    const { again } = buildNodeCommands(configureTarget(target, { args }), info, ['n1']);
+    return execFileSync(again.command, again.args, { encoding: 'utf8' });
+  };
+  expect(run(listArguments({ settings: { size: 5 } }))).toBe("it's $1 5\n\nit's $1 5\n\n");
+  expect(run([])).toBe("it's $1 %s\n\nit's $1 5\n\n");
+  const file = join(dataDir, 'etc/db.conf');
+  utimesSync(file, 0, 0);
+  run([]);
+  expect(statSync(file).mtimeMs).toBe(0);
+});
+
+test('a misspelled configFiles is rejected', () => {
+  const target = { name: 'db', program: () => ({ command: 'db', args: [], configFile: {} }) };
+  expect(() => buildNodeCommands(target as unknown as Target, {} as NodeInfo, [])).toThrow(
+    'did you mean "configFiles"?',
+  );
 });

@@ -1,4 +1,5 @@
 /** Builds the commands for a node's first start and for its restarts. */
+import { validateMembers } from '../../base/modules/members.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { redactCommandLine, redactFile } from '../../base/secrets.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
@@ -30,6 +31,9 @@ export function buildNodeCommands(
   const bootstrap = initialMembers.includes(info.name) && members === undefined;
   const start = { bootstrap, initialMembers, ...(members && { joining: { members } }) };
   const first = target.program(info, start);
+  const source = `program() of ${target.name}`;
+  const [misspelling] = validateMembers(first, { configFiles: 'object?' }, source, 'program');
+  if (misspelling !== undefined) throw new UserError(misspelling);
   const node = first.notAsRoot === true ? withoutRoot(info) : info;
   return {
     first: toSingleCommand(node === info ? first : target.program(node, start), node),

@@ -1,5 +1,6 @@
 /** The addresses and directories of a node, as a target's methods receive them. */
 import type { NodeName } from '../../base/operation.ts';
+import type { TargetState } from './target-state.ts';
 
 /** The address at which clients reach a node. */
 export interface Endpoint {
@@ -32,6 +33,8 @@ export interface NodeInfo extends Endpoint {
    * has reached another cluster and should throw `WrongNode`.
    */
   readonly cluster?: string;
+  /** The values that the target has stored for this cluster, such as a token from its initialization. */
+  readonly clusterState: TargetState;
   /** The address and ports that the node's process must bind. They may differ from those that clients use. */
   readonly listen: { readonly host: string; readonly port: number; readonly peerPort: number };
   /** The path of a Unix socket for clients, if the runtime provides one. It is shorter than 100 bytes. */

@@ -48,6 +48,8 @@ export interface StartOptions {
   readonly joining?: { readonly members: readonly NodeName[] };
   /** The version that the program under test reports, if it is known. */
   readonly version?: string;
+  /** The `settings` of the server settings that apply to this start, and those of `--arg setting:NAME=VALUE`. */
+  readonly settings?: Readonly<Record<string, string>>;
 }
 
 /** An executable that a target needs. */

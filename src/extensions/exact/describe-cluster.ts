@@ -12,6 +12,7 @@ import { neededDisks } from '../../runner/setup/deployment.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { RunToRecord } from '../../runner/run/record-run.ts';
 import { packageRoot } from '../../runner/setup/build-info.ts';
+import { StateCopy } from '../../cluster/target/target-state.ts';
 import type { Program } from '../../cluster/target/program.ts';
 import { findProgram } from '../../cluster/target/find-program.ts';
 import type { ImageContents } from './guest-image.ts';
@@ -95,7 +96,13 @@ function listPrograms(
   const ports = fromKeys(['client', ...(target.ports ?? [])], () => 1);
   const address = { host: '127.0.0.1', outside: '127.0.0.1', port: 1, peerPort: 2, ports };
   const places = plan.nodes.map((name) => ({ name, ...address }));
-  const shared = { run: 'guest', listen: address, dataDir: '/nonexistent', places };
+  const shared = {
+    run: 'guest',
+    listen: address,
+    dataDir: '/nonexistent',
+    places,
+    clusterState: new StateCopy(),
+  };
   return places.flatMap((place) => {
     const node = { ...place, ...shared, peers: places.filter((peer) => peer !== place) };
     return target.program?.(node, { bootstrap: true, initialMembers: plan.nodes }) ?? [];

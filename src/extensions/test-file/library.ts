@@ -2,6 +2,7 @@
 import { fromKeys } from '../../base/from-keys.ts';
 import { openUnmanaged } from '../../cluster/open-unmanaged.ts';
 import { FAULT_KINDS } from '../../nemesis/fault.ts';
+import { StateCopy } from '../../cluster/target/target-state.ts';
 import type { Deployment } from '../../runner/setup/deployment.ts';
 
 export const LIBRARY = 'library';
@@ -12,6 +13,7 @@ export function deployLibrary(): Deployment {
     ...nowhere,
     name: LIBRARY,
     listen: { ...nowhere, peerPort: 0 },
+    clusterState: new StateCopy(),
     dataDir: '',
     peers: [],
   };

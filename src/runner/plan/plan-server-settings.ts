@@ -1,7 +1,11 @@
 /** Draws the server settings that a system declares, for a run and for the rounds of a hunt. */
 import { ownsNodes } from '../../base/deployment-facts.ts';
 import { given } from '../../base/given.ts';
+import { type Members, validateMembers } from '../../base/modules/members.ts';
 import { type Random, random } from '../../base/random.ts';
+import { UserError } from '../../base/user-error.ts';
+import type { KnobValue, Target } from '../../cluster/target.ts';
+import { listArguments } from '../../cluster/target/configure-target.ts';
 import { classifyWords } from './nemesis-words.ts';
 import { keepsPlannedTimes, type PlanContext } from './plan-context.ts';
 import type { Plan } from './plan.ts';
@@ -16,6 +20,11 @@ export type Knobs = Readonly<Record<string, readonly ServerSetting[]>>;
  */
 const SEEDS_PER_MILD_RUN = 12;
 const MILD_QUARTERS: readonly number[] = [0, 4];
+const VALUE_MEMBERS: Members<KnobValue> = {
+  args: 'strings?',
+  settings: 'object?',
+  failoverMs: 'number?',
+};
 
 /** Returns the settings that the seed chooses for a run with generated faults. */
 export function planServerSettings(
@@ -56,7 +65,7 @@ export function selectServerSettings(
     ...namesIn(args),
     ...options.flatMap((text) => text.split(',')).map((text) => text.split('=')[0]),
   ]);
-  const serverSettings: Knobs = subject.knobs ?? subject.target.knobs?.(build?.version) ?? {};
+  const serverSettings: Knobs = subject.knobs ?? readServerSettings(subject.target, build?.version);
   return Object.fromEntries(
     Object.entries(serverSettings).filter(
       ([, values]) =>
@@ -65,6 +74,20 @@ export function selectServerSettings(
           namesIn(value.args ?? value.options ?? []).some((name) => fixed.has(name)),
         ),
     ),
+  );
+}
+
+/** Returns the server settings of a target, with their `settings` as arguments. Throws a `UserError` for a malformed value. */
+export function readServerSettings(target: Target, version: string | undefined): Knobs {
+  const read = (name: string, value: KnobValue): ServerSetting => {
+    const source = `the server setting "${name}" of ${target.name}`;
+    const [misspelling] = validateMembers(value, VALUE_MEMBERS, source, 'value');
+    if (misspelling !== undefined) throw new UserError(misspelling);
+    return { args: listArguments(value), ...given({ failoverMs: value.failoverMs }) };
+  };
+  const declared = Object.entries(target.knobs?.(version) ?? {});
+  return Object.fromEntries(
+    declared.map(([name, values]) => [name, values.map((value) => read(name, value))]),
   );
 }
 

@@ -58,7 +58,7 @@ export interface Subject {
 }
 
 /** The value of a server setting, which may also set protocol options, as with `--option`. */
-export interface ServerSetting extends Partial<KnobValue> {
+export interface ServerSetting extends Omit<KnobValue, 'settings'> {
   readonly options?: readonly string[];
   /** Set if the value selects another algorithm or changes the availability, so that only hunts try it. */
   readonly isVariant?: boolean;

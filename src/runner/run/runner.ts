@@ -460,8 +460,9 @@ export class Runner {
   }
 
   #progress(): Progress {
-    const { clock, onlineChecker } = this.#options;
+    const { clock, onlineChecker, system } = this.#options;
     const { records, coverage } = this.#nemesis;
+    const waits = [this.#nemesis.describeWait?.(), system.describeUnready?.()];
     return {
       phase: this.#phase,
       timeNs: clock.nowNs(),
@@ -472,7 +473,7 @@ export class Runner {
         ...(this.#finalPartitions?.record?.faults ?? []),
       ],
       coverage: coverage && addEpisodes(coverage.measure(), records),
-      waiting: this.#nemesis.describeWait?.(),
+      waiting: waits.filter(Boolean).join('; ') || undefined,
       status: this.#monitor.status,
       opening: this.#extensions.find((each) => each.open)?.describeOpening?.(),
       followed: onlineChecker?.idle === false ? onlineChecker.progress : undefined,

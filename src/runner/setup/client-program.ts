@@ -54,7 +54,9 @@ export function withClientProgram(
   const open = (node: NodeInfo): Promise<ProgramClient> => {
     const login = given(passwordVariable ? { [passwordVariable]: node.password } : {});
     rememberSecrets({ PASSWORD: node.password });
-    const env = { ...addressVariables(node), ...login, ...given({ HERMES_MODE: mode }) };
+    const state = JSON.stringify(Object.fromEntries(node.clusterState.entries()));
+    const settings = given({ HERMES_MODE: mode, HERMES_CLUSTER_STATE: state });
+    const env = { ...addressVariables(node), ...login, ...settings };
     return ProgramClient.open(bin, node, env, log);
   };
   const wrapped: Target = {

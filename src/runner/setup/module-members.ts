@@ -47,6 +47,7 @@ export const TARGET_MEMBERS: Members<Target> = {
   forOperations: 'function?',
   program: 'function?',
   passwordVariable: 'string?',
+  afterStart: 'function?',
   setup: 'function?',
   teardown: 'function?',
   storeWide: 'strings?',

@@ -123,9 +123,10 @@ export class FinalPhases {
       run.isDone() || monitor.crashes.length > 0 || !this.#alive().includes(node);
     void awaitStartup({ system, nodes, limitMs, isAbandoned }).then((unready) => {
       if (run.isDone()) return;
+      const problem = system.describeUnready?.();
       if (unready.length > 0)
         run.note(
-          `${joinList(unready)} did not become ready within ${duration(limitMs)} after all faults were healed`,
+          `${joinList(unready)} did not become ready within ${duration(limitMs)} after all faults were healed${problem ? ` (${problem})` : ''}`,
         );
       done();
     });
