@@ -276,6 +276,19 @@ describe('examples', () => {
     expect(await checkText(table(...rows, 'a,read,y,,3,6', 'a,read,y,,4,5'))).toMatch(/^true/);
   });
 
+  test('a long run on one stack stays valid', async () => {
+    const r = random(1);
+    const stack: number[] = [];
+    const rows = Array.from({ length: 1000 }, (_, i) => {
+      const isPush = stack.length === 0 || r.chance(1, 2);
+      if (isPush) stack.push(i);
+      const tick = Math.floor(i / 24);
+      return `${r.between(0, 4)},${isPush ? `push,x,${i}` : `pop,x,${stack.pop()}`},${tick},${tick}`;
+    });
+    rows.sort((a, b) => a.charCodeAt(0) - b.charCodeAt(0));
+    expect(await checkText(table(...rows), { model: 'stack' })).toMatch(/^true/);
+  });
+
   test('a search that reaches its limit blames the clock', async () => {
     const run = generateRun(random(1), {
       object: 'cas register',

@@ -69,6 +69,7 @@ export function createPruning(
   progress: Progress,
 ): Pruning | undefined {
   if (kind === 'queue' && initial === null) return pruneQueue(calls, progress);
+  if (kind === 'stack' && initial === null) return pruneStack(calls, progress);
   const isPlainRegister = kind === 'register' && !calls.some(({ invoke }) => invoke.f === 'add');
   return isPlainRegister ? pruneRegister(calls, progress) : undefined;
 }
@@ -104,18 +105,15 @@ function pruneRegister(calls: readonly Call[], progress: Progress): Pruning {
 
 /** An element must not be enqueued before one that was dequeued earlier. This needs unique elements. */
 function pruneQueue(calls: readonly Call[], progress: Progress): Pruning | undefined {
-  const puts = [...calls.entries()].filter(([, call]) => isPut(call) && !isFailed(call));
-  const putByElement = new Map(puts.map(([row, { invoke }]) => [valueId(invoke.value), row]));
-  if (putByElement.size < puts.length || putByElement.has(valueId(null))) return undefined;
-  const mayLose = calls.some((call) => isTake(call) && isIndeterminate(call));
+  const elements = matchElements(calls);
+  if (elements === undefined) return undefined;
+  const { pairs, mayLose } = elements;
   /** For the enqueue of each dequeued element, its dequeue, and the enqueue of the element that this client took before. */
   const takes = new Map<number, { readonly take: Call; readonly previous: number }>();
   const lastByClient = new Map<unknown, number>();
   const inOrder = createList();
-  for (const [, take] of byReturn(calls)) {
-    const put =
-      isTake(take) && isDefinite(take) ? putByElement.get(valueId(take.end?.value)) : undefined;
-    if (put === undefined) continue;
+  for (const [put, row] of pairs) {
+    const take = calls[row] as Call;
     const { tiedClient } = take.invoke;
     takes.set(put, { take, previous: lastByClient.get(tiedClient) ?? -1 });
     if (tiedClient !== undefined) lastByClient.set(tiedClient, put);
@@ -130,6 +128,67 @@ function pruneQueue(calls: readonly Call[], progress: Progress): Pruning | undef
       return earliest < own.take.call || progress.isPending(own.previous);
     },
   };
+}
+
+/** A push is compared with this many later operations, so that its cost does not grow with the history. */
+const STACK_LOOKAHEAD = 500;
+
+/** An element must be popped before those below it, and after those that are pushed while it is on the stack. */
+function pruneStack(calls: readonly Call[], progress: Progress): Pruning | undefined {
+  const elements = matchElements(calls);
+  if (elements === undefined) return undefined;
+  const { pairs, mayLose } = elements;
+  const pops = new Map(pairs);
+  const pushes = new Map(pairs.map(([push, pop]) => [pop, push]));
+  const definite = createList();
+  for (const [row, call] of calls.entries()) if (isDefinite(call)) progress.append(definite, row);
+  /** Compares definite operations. The pop of an element that stays on the stack is undefined, and follows all others. */
+  const precedes = (first: number | undefined, second: number | undefined): boolean => {
+    const a = calls[first ?? -1];
+    const b = calls[second ?? -1];
+    if (a === undefined || b === undefined) return a !== undefined && !mayLose;
+    const { tiedClient } = a.invoke;
+    return (
+      a.ret < b.call ||
+      (a.call < b.call && tiedClient !== undefined && tiedClient === b.invoke.tiedClient)
+    );
+  };
+  return {
+    isHopeless(row) {
+      if (!isPut(calls[row] as Call) || progress.findPending(definite) === -1) return false;
+      const own = pops.get(row);
+      return definite.rows.slice(definite.first, definite.first + STACK_LOOKAHEAD).some((other) => {
+        if (!progress.isPending(other) || other === own) return false;
+        if (isPut(calls[other] as Call))
+          return precedes(other, own) && precedes(own, pops.get(other));
+        return (
+          pushes.has(other) &&
+          !progress.isPending(pushes.get(other) as number) &&
+          precedes(other, own)
+        );
+      });
+    },
+  };
+}
+
+interface Elements {
+  /** The operations that inserted and removed each element, in the order in which the latter returned. */
+  readonly pairs: readonly (readonly [put: number, take: number])[];
+  /** Whether an indeterminate operation may have removed a further element. */
+  readonly mayLose: boolean;
+}
+
+/** Returns undefined unless the elements are unique. */
+function matchElements(calls: readonly Call[]): Elements | undefined {
+  const puts = [...calls.entries()].filter(([, call]) => isPut(call) && !isFailed(call));
+  const putByElement = new Map(puts.map(([row, { invoke }]) => [valueId(invoke.value), row]));
+  if (putByElement.size < puts.length || putByElement.has(valueId(null))) return undefined;
+  const pairs = byReturn(calls).flatMap(([row, take]) => {
+    const put =
+      isTake(take) && isDefinite(take) ? putByElement.get(valueId(take.end?.value)) : undefined;
+    return put === undefined ? [] : [[put, row] as const];
+  });
+  return { pairs, mayLose: calls.some((call) => isTake(call) && isIndeterminate(call)) };
 }
 
 function byReturn(calls: readonly Call[]): [row: number, call: Call][] {
