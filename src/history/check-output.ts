@@ -20,14 +20,8 @@ const OUTPUTS = {
   // A power loss may leave a part of the lock, or zeros.
   lock: ['the lock of a replica', /^(?:\d+ \w+\n|[\d \0]*)$/],
   jsonl: ['a history that hermes wrote as JSON Lines', /^\{.*(?:"hermes":\d|\}\t\n)/],
-  edn: [
-    'a history that hermes wrote as EDN',
-    /^\{:process \S+, :type (?:.*:index \d+\}|:info, :f :hermes,)/,
-  ],
-  elle: [
-    'a history that hermes wrote for Elle',
-    /^\[(?:\]\n$|\n\{(?=.*"process":).*(?:"index":\d|"f":"hermes"))/,
-  ],
+  edn: ['a history that hermes wrote as EDN', /^\{:process \S+, :type .*:index \d+\}/],
+  elle: ['a history that hermes wrote for Elle', /^\[(?:\]\n$|\n\{(?=.*"process":).*"index":\d)/],
 } as const;
 
 export type OutputKind = keyof typeof OUTPUTS;

@@ -110,3 +110,17 @@ test.each(['edn', 'elle'] as const)(
     expect(indices).toEqual(['0', '1', '2', '3', '4']);
   },
 );
+
+test('the overlapping operations of a numbered client get numbered processes', () => {
+  const reads = [0, '0/2', 1].map((process) =>
+    JSON.stringify({
+      process,
+      type: 'invoke',
+      f: 'read',
+      value: null,
+      tiedClient: process === 1 ? 1 : 0,
+    }),
+  );
+  const { history } = parseHistory(['{"hermes":1}', ...reads, ''].join('\n'));
+  expect(again(history, 'edn').events.map(({ process }) => process)).toEqual([0, 2, 1]);
+});

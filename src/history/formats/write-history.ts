@@ -17,7 +17,7 @@ export function* serializeHistory(
   format: OutputFormat,
   hasHeader = format === 'jsonl',
 ): Iterable<string> {
-  const history = format === 'jsonl' ? source : withTransactions(source);
+  const history = format === 'jsonl' ? source : withNumberedLanes(withTransactions(source));
   const { header, events, nemesis, final = [], observer = [] } = history;
   const nonClientEvents = mergeByIndex(nemesis, final.map(toNemesisEvent));
   const hasKeys = events.some((event) => event.key !== undefined);
@@ -60,6 +60,21 @@ function withTransactions(history: History): History {
   const { model } = history.header;
   if (model !== 'list-append' && model !== 'rw-register') return history;
   return { ...history, events: history.events.map(asTransaction) };
+}
+
+/** Jepsen's checkers ignore a process that is not a number, as the one of a client's overlapping operation, such as `1/2`, is. */
+function withNumberedLanes(history: History): History {
+  const numbers = new Map<string, number>();
+  const first = history.events.reduce(
+    (next, { process }) => (typeof process === 'number' ? Math.max(next, process + 1) : next),
+    0,
+  );
+  const events = history.events.map((event) => {
+    const { process, tiedClient } = event;
+    if (typeof process === 'number' || typeof tiedClient !== 'number') return event;
+    return { ...event, process: numbers.getOrInsert(process, first + numbers.size) };
+  });
+  return { ...history, events };
 }
 
 const MICRO_OPERATION_NAMES: Readonly<Record<string, string>> = {
