@@ -46,7 +46,7 @@ test.each([
   ['etcdserver: mvcc: database space exceeded', 'info'],
 ])('records a write that gets "%s" as %s', async (message, type) => {
   const invoke = await gateway(() => [503, { code: 14, message }]);
-  expect(await invoke(WRITE)).toEqual({ type, error: expect.stringContaining(message) });
+  expect(await invoke(WRITE)).toMatchObject({ type, error: expect.stringContaining(message) });
 });
 
 test('reports the HTTP status of a server that is not etcd', async () => {
@@ -63,7 +63,10 @@ test.each(['error', 'message'])('recognises a repeated compaction from "%s"', as
 test.each([200, 503])('ends a watch on an error line (status %i)', async (status) => {
   const created = status === 200 ? [{ result: { header: { revision: '4' }, created: true } }] : [];
   const invoke = await gateway(() => [status, ...created, { error: { code: 14, message: 'EOF' } }]);
-  expect(await invoke(WATCH)).toEqual({ type: 'fail', error: expect.stringContaining('EOF') });
+  expect(await invoke(WATCH)).toMatchObject({
+    type: 'fail',
+    error: expect.stringContaining('EOF'),
+  });
 });
 
 test('waits for the changes of a new watch, however large they are', async () => {

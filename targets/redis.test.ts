@@ -67,7 +67,7 @@ test.each([
   ['ERR anything else', 'info'],
 ])('records a write that gets "%s" as %s', async (error, type) => {
   const node = await server({ SET: `-${error}` });
-  expect(await outcome(WRITE, node)).toEqual({ type, error: expect.stringContaining(error) });
+  expect(await outcome(WRITE, node)).toMatchObject({ type, error });
 });
 
 test.each([':0', LOADING])(

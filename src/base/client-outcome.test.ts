@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { outcomeFromResponse, outcomeFromError } from './client-outcome.ts';
-import { Definite, type Op } from './operation.ts';
+import { Definite, Unavailable, type Op } from './operation.ts';
+import { backsOff, isRefusal } from './outcomes.ts';
 
 const op = (f: string, value: Op['value'] = null): Op => ({ f, key: 1, value });
 
@@ -45,6 +46,13 @@ test('treats only Definite errors and failed reads as failures', () => {
     error: 'reset',
   });
   expect(outcomeFromError(op('read'), 'odd')).toEqual({ type: 'fail', error: 'odd' });
+});
+
+test('an Unavailable error keeps its message, and makes the client back off', () => {
+  const outcome = outcomeFromError(op('write', 1), new Unavailable('no leader'));
+  expect(outcome).toEqual({ type: 'fail', error: 'no leader', unavailable: true });
+  expect([backsOff(outcome), isRefusal(outcome)]).toEqual([true, false]);
+  expect(backsOff(outcomeFromError(op('write', 1), new Definite('no leader')))).toBe(false);
 });
 
 test('recognizes a Definite error from another copy of the module', () => {

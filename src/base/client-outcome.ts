@@ -34,6 +34,7 @@ export function outcomeFromValue(op: Op, response: Value | void): Outcome {
 export function outcomeFromError(op: Op, thrown: unknown): Outcome {
   const error = describeError(thrown);
   if (thrown instanceof Definite) {
+    if ('unavailable' in thrown) return { type: 'fail', error, unavailable: true };
     const { observed } = thrown;
     return observed === undefined ? { type: 'fail', error } : { type: 'fail', error, observed };
   }

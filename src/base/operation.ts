@@ -62,7 +62,13 @@ export interface Op<V = Value> {
 /** The outcome of an operation: it succeeded (`ok`), definitely failed (`fail`) or is indeterminate (`info`). */
 export type Outcome<V = Value> =
   | { readonly type: 'ok'; readonly value: V; readonly result?: V }
-  | { readonly type: 'fail'; readonly error: string; readonly observed?: V }
+  | {
+      readonly type: 'fail';
+      readonly error: string;
+      readonly observed?: V;
+      /** Set if the client threw `Unavailable`. */
+      readonly unavailable?: true;
+    }
   | { readonly type: 'info'; readonly error: string };
 
 /** Thrown by a `Client` when an operation definitely did not take effect. The operation is recorded as `fail`. */
@@ -84,8 +90,10 @@ export class Definite extends Error {
  * off exponentially before its next operation.
  */
 export class Unavailable extends Definite {
+  /** `instanceof` cannot tell this class from `Definite`, whose name it shares. */
+  readonly unavailable = true;
   constructor(message: string) {
-    super(`NOTSERVING ${message}`);
+    super(message);
   }
 }
 

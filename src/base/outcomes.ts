@@ -66,7 +66,7 @@ export function isResponse(f: string, outcome: OutcomeFields): boolean {
 }
 
 /** Returns whether the operation definitely failed for a reason other than an unavailable node. */
-export function isRejection(outcome: Outcome): boolean {
+export function isRejection(outcome: OutcomeFields): boolean {
   if (outcome.type !== 'fail' || outcome.error === NOT_CONNECTED.error) return false;
   return !backsOff(outcome);
 }
@@ -76,9 +76,9 @@ export const CONNECTION_ERROR =
   /\bE(?:CONN\w+|PIPE|TIMEDOUT|HOSTUNREACH|NETUNREACH|NOTFOUND|AI_AGAIN)\b|UND_ERR_SOCKET|socket (?:hang up|closed)|connection (?:is |was )?(?:closed|lost|refused|reset|terminated)/i;
 
 /** Returns whether an application has received the call and refused it. */
-export function isRefusal({ type, error = '' }: OutcomeFields): boolean {
-  if (type !== 'fail' || !isRejection({ type, error })) return false;
-  return !CONNECTION_ERROR.test(error) && !/timeout|timed out/i.test(error);
+export function isRefusal(outcome: OutcomeFields): boolean {
+  const { error = '' } = outcome;
+  return isRejection(outcome) && !CONNECTION_ERROR.test(error) && !/timeout|timed out/i.test(error);
 }
 
 /** Returns whether the error says only that the node was not reached or did not answer. */
@@ -87,8 +87,8 @@ export function isSilence(error: string | undefined): boolean {
 }
 
 /** Returns whether a client should wait before its next operation. */
-export function backsOff(outcome: Outcome): boolean {
-  return outcome.type === 'fail' && BACK_OFF.has(outcome.error.split(' ', 1)[0] as string);
+export function backsOff({ type, error = '', unavailable }: OutcomeFields): boolean {
+  return type === 'fail' && (unavailable ?? BACK_OFF.has(error.split(' ', 1)[0] as string));
 }
 
 /** The fields that an outcome and its event in a history share. */
@@ -96,4 +96,5 @@ interface OutcomeFields {
   readonly type: string;
   readonly error?: string | undefined;
   readonly observed?: unknown;
+  readonly unavailable?: true;
 }

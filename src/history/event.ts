@@ -33,6 +33,8 @@ export interface HistoryEvent<V = Value> {
   /** In a history from another tool, the fields that are neither standard nor metadata, by their names in the file. */
   readonly fields?: Readonly<Record<string, unknown>>;
   readonly error?: string;
+  /** Marks a failure for which the client threw `Unavailable`. */
+  readonly unavailable?: true;
   readonly node?: NodeName;
   /** On the invocation of a test file's action, the `id` that the action received. */
   readonly id?: number;

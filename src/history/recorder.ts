@@ -139,6 +139,7 @@ export class Recorder {
       if (outcome.result !== undefined) event.result = copySorted(outcome.result);
     } else {
       event.error = outcome.error;
+      if (outcome.type === 'fail' && outcome.unavailable) event.unavailable = true;
       if (outcome.type === 'fail' && outcome.observed !== undefined)
         event.observed = copySorted(outcome.observed);
     }

@@ -125,19 +125,13 @@ describe('errors', () => {
   test.each([
     ['a lost write is indeterminate', write, { findAndModify: lost }, 'info', lost.message],
     ['so is an interrupted one', write, { findAndModify: failure(11_602) }, 'info', text],
-    [
-      'a secondary rejects a write',
-      write,
-      { findAndModify: failure(10_107) },
-      'fail',
-      `NOTSERVING ${text}`,
-    ],
+    ['a secondary rejects a write', write, { findAndModify: failure(10_107) }, 'unavailable', text],
     [
       'any error before the commit is definite',
       txn,
       { findAndModify: lost },
-      'fail',
-      `NOTSERVING ${lost.message}`,
+      'unavailable',
+      lost.message,
     ],
     ['a write conflict', txn, { findAndModify: failure(112, TRANSIENT) }, 'fail', 'conflict'],
     [
@@ -163,7 +157,8 @@ describe('errors', () => {
     ],
   ] as const)('%s', async (_, op, responses, type, error) => {
     const client = server({ find: found(), ...responses });
-    expect(await send(client, op)).toEqual({ type, error });
-    expect(client.closed).toBe(error === `NOTSERVING ${text}`);
+    const outcome = type === 'unavailable' ? { type: 'fail', unavailable: true } : { type };
+    expect(await send(client, op)).toEqual({ ...outcome, error });
+    expect(client.closed).toBe(type === 'unavailable' && error === text);
   });
 });

@@ -3,7 +3,7 @@ import { outcomeFromResponse, outcomeFromError } from '../../src/base/client-out
 import type { Op, Outcome } from '../../src/base/operation.ts';
 import type { SqlRows } from '../../src/cluster/target-api.ts';
 import { SqlError, type SqlSession } from './connection.ts';
-import { invokeSql } from './operations.ts';
+import { invokeSql, sqlAccess } from './operations.ts';
 
 const DIALECT = {
   table: 't',
@@ -84,17 +84,25 @@ test('reports a mismatch if a compare-and-set changes no row', async () => {
   expect(sql.said.at(-1)).toBe('ROLLBACK');
 });
 
+test.each([
+  [3819, 'rejection'],
+  [1105, 'other'],
+])("classifies MySQL's error %i with the state HY000 as %s", (number, kind) => {
+  const { classify } = sqlAccess('mysql', '', () => Promise.reject(new Error('unused')));
+  expect(classify(new SqlError('HY000', '', number))).toBe(kind);
+});
+
 describe('errors', () => {
   const lost = new Error('connection lost: reset');
 
   test.each([
-    [lost, `NOTSERVING ${lost.message}`],
-    [new SqlError('40P01', 'deadlock detected'), 'conflict'],
-    [new SqlError('57P03', 'starting up'), 'NOTSERVING 57P03 starting up'],
-    [new SqlError('53100', 'disk full'), '53100 disk full'],
-  ])('before COMMIT, %s is definite', async (INSERT, error) => {
+    [lost, lost.message, true],
+    [new SqlError('40P01', 'deadlock detected'), 'conflict', undefined],
+    [new SqlError('57P03', 'starting up'), '57P03 starting up', true],
+    [new SqlError('53100', 'disk full'), '53100 disk full', undefined],
+  ])('before COMMIT, %s is definite', async (INSERT, error, unavailable) => {
     const sql = session({ INSERT });
-    expect(await send(sql, write)).toEqual({ type: 'fail', error });
+    expect(await send(sql, write)).toEqual({ type: 'fail', error, unavailable });
     expect(sql.said.at(-1)).toBe('ROLLBACK');
   });
 

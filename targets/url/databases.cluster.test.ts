@@ -233,7 +233,10 @@ describe.runIf(findServer(mariadb))('mysql', () => {
     await client.invoke(insert, signal);
     await expect(client.invoke(insert, signal)).rejects.toThrow('mismatch');
     await query('SET GLOBAL read_only = ON');
-    await expect(client.invoke(insert, signal)).rejects.toThrow(/^NOTSERVING .*read-only/);
+    await expect(client.invoke(insert, signal)).rejects.toMatchObject({
+      message: expect.stringContaining('read-only'),
+      unavailable: true,
+    });
     await client.closed;
     await expect(target.connect(nodes[0], signal)).rejects.toThrow('n1 is read-only');
     const teardown = target.teardown?.(nodes, signal);

@@ -99,7 +99,7 @@ test('a refused connection is a definite failure', async () => {
   const { host, close } = await serve(() => {});
   close();
   const outcome = await (await open(host)).invoke(WRITE);
-  expect(outcome).toEqual({ type: 'fail', error: 'NOTSERVING connection refused' });
+  expect(outcome).toEqual({ type: 'fail', error: 'connection refused', unavailable: true });
 });
 
 test('without a create entry, does not send a compare-and-set that expects an absent key', async () => {
@@ -237,7 +237,7 @@ test.each<[string, (response: ServerResponse) => unknown]>([
   async (error, respond) => {
     const { host, requests } = await serve(respond);
     const outcome = await (await open(host, VERSIONED)).invoke({ f: 'cas', key: 1, value: [1, 2] });
-    expect(outcome).toEqual({ type: 'fail', error: `NOTSERVING ${error}` });
+    expect(outcome).toEqual({ type: 'fail', error, unavailable: true });
     expect(requests.map(({ method }) => method)).toEqual(['GET']);
   },
 );

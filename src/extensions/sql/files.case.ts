@@ -365,7 +365,7 @@ export const VERDICTS: Readonly<Record<Dialect, readonly Verdict[]>> = {
         'INSERT INTO queue VALUES (1);',
       ),
       code: 1,
-      output: number === 3819 ? /^(?!.*NOTSERVING).*To reproduce it/ : /To reproduce it/,
+      output: /To reproduce it/,
     })),
   ],
 };

@@ -31,6 +31,6 @@ export function countRaces(events: readonly HistoryEvent[]): number | undefined 
 }
 
 /** Returns whether the request failed before it could compete with another one. */
-export function isUnserved({ type, error = '' }: HistoryEvent): boolean {
-  return type === 'fail' && (error === NOT_CONNECTED.error || backsOff({ type, error }));
+export function isUnserved(event: HistoryEvent): boolean {
+  return event.type === 'fail' && (event.error === NOT_CONNECTED.error || backsOff(event));
 }

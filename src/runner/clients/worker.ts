@@ -133,7 +133,8 @@ export class Worker {
       this.#recordObservation(op, outcome);
       if (outcome.type === 'info') this.process += this.#pool.count;
       const isDisconnected =
-        reconnects ?? (outcome.type !== 'ok' && SESSION_LOST_ERRORS.has(outcome.error));
+        reconnects ??
+        (outcome.type !== 'ok' && !backsOff(outcome) && SESSION_LOST_ERRORS.has(outcome.error));
       if (isDisconnected && this.#connectCount === connectCount) this.#onDisconnected();
       if (!this.#pool.pacer.skipsBackoff && backsOff(outcome)) this.#backOff();
       else this.#backOffNs = 0;

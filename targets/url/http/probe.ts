@@ -68,7 +68,7 @@ export async function tryEntries(
         if (error instanceof LoginError && (!isCompose || performance.now() > deadline))
           throw error;
         const { message } = error as Error;
-        if (!signal.aborted) last = `${node.name}: ${message.replace(/^NOTSERVING /, '')}`;
+        if (!signal.aborted) last = `${node.name}: ${message}`;
       }
       if (signal.aborted || performance.now() > deadline) break;
       reportRetry(signal, last);

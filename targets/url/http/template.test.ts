@@ -117,7 +117,7 @@ test.each<[object, number, string, unknown]>([
   [{ value: '0.v', encoding: 'base64' }, 200, '[{"v": "NQ=="}]', 5],
   [{ encoding: 'base64' }, 200, 'MTIz\n', 123],
   [{ encoding: 'base64' }, 200, '<html>', /selects no base64 text/],
-  [{ rejected: 503 }, 503, 'no leader', /^NOTSERVING HTTP 503 no leader$/],
+  [{ rejected: 503 }, 503, 'no leader', /^HTTP 503 no leader$/],
 ])('with %j, a read interprets %i %j as %s', (fields, status, body, expected) => {
   const entry = parse({ read: { ...read, ...fields }, write }).entries.read as Entry;
   const result = (): unknown => interpret(entry, { status, body });

@@ -153,9 +153,9 @@ export class Load {
     return event;
   }
 
-  #countFailure({ type, error = '' }: HistoryEvent): void {
-    const isUnavailable = isSilence(error) || (type === 'fail' && backsOff({ type, error }));
-    this.#failedUpdates = type === 'info' || isUnavailable ? this.#failedUpdates + 1 : 0;
+  #countFailure(event: HistoryEvent): void {
+    const isUnavailable = isSilence(event.error) || backsOff(event);
+    this.#failedUpdates = event.type === 'info' || isUnavailable ? this.#failedUpdates + 1 : 0;
   }
 
   /**
