@@ -1,8 +1,8 @@
 /** Runs one seed from its plan to its verdict. */
 import { dirname, resolve } from 'node:path';
 import { redactLogs } from '../history/log-files.ts';
-import { createRun, type RunDirectory } from '../history/store.ts';
-import { writeAtomically } from '../history/write-atomically.ts';
+import { createRun } from '../history/store.ts';
+import { writeWithPaths } from '../history/project-paths.ts';
 import { recordRun } from './run/record-run.ts';
 import { LogWatcher } from './run/logs/log-times.ts';
 import { explainStartError } from './run/start/start-hints.ts';
@@ -80,7 +80,7 @@ async function startRun(
     (await createRun({ store, workload: plan.workload.name, seed, startedAt: new Date() }));
   const command = formatFlags(setup.request, options);
   rememberPublicValues(plan, command, dirname(resolve(directory.dir)));
-  await writePlan(directory, plan);
+  await writeWithPaths(directory.plan, plan);
   const warnings = collectWarnings(plan, setup, options);
   const { extensions } = setup;
   observer.onPlan?.(plan, directory, extensions.some((each) => each.findsClients) ? [] : warnings);
@@ -132,10 +132,6 @@ function collectWarnings(
   return [...warnings, ...listWeaknesses(unmet), ...listWarnings(plan, subject), ...ofFlags];
 }
 
-function writePlan(directory: RunDirectory, plan: Plan): Promise<void> {
-  return writeAtomically(directory.plan, [`${JSON.stringify(plan, null, 2)}\n`]);
-}
-
 /** Plans the faults again if the services of the started cluster have other roles, or another quorum or failover, than its files suggested. */
 async function replan(run: StartedRun, { system, extensions }: OpenRun): Promise<StartedRun> {
   const { request, context, observeGroups } = run.setup;
@@ -155,7 +151,7 @@ async function replan(run: StartedRun, { system, extensions }: OpenRun): Promise
   if (services === context.services && Object.keys(detected).length === 0) return run;
   const setup = { ...run.setup, context: { ...context, services, ...detected } };
   const plan = makePlan(request, run.plan.seed, setup.context);
-  await writePlan(run.directory, plan);
+  await writeWithPaths(run.directory.plan, plan);
   if (
     detected.dynamicQuorum &&
     plan.faults.some(
@@ -174,7 +170,7 @@ async function raiseTimeout(run: StartedRun, { system, extensions }: OpenRun): P
   if (timeoutMs <= run.plan.clients.timeoutMs) return run;
   const plan = { ...run.plan, clients: { ...run.plan.clients, timeoutMs } };
   system.setClientTimeout?.(timeoutMs);
-  await writePlan(run.directory, plan);
+  await writeWithPaths(run.directory.plan, plan);
   return { ...run, plan };
 }
 

@@ -3,6 +3,7 @@ import { plural } from '../../base/format.ts';
 import { UserError } from '../../base/user-error.ts';
 import { worst } from '../../checkers/verdict.ts';
 import type { StoredRecipe } from '../../search/diagnosis/recipe-files.ts';
+import { locateFiles } from '../../search/replay/locate-files.ts';
 import { repeatRecipe, type Repetition } from '../../search/replay/repeat-recipe.ts';
 import { translateServerSettings } from '../../search/replay/translate-server-settings.ts';
 import type { Recipe } from '../../search/diagnosis/recipe.ts';
@@ -37,9 +38,11 @@ export async function replayRecipe(
     options.silent ? undefined : options.note(singleLine(line));
   requireReplayable(recipe.plan, options.target);
   checkStoreWritable(store);
+  const { plan: located, notes } = await locateFiles(recipe.plan, options.target);
+  notes.forEach(note);
   // Preparing both builds now reports a missing one before the first run starts.
   const setups: TestSetup[] = [];
-  for (const plan of listPlans(recipe.plan, options.against))
+  for (const plan of listPlans(located, options.against))
     setups.push(await restoreSetup(plan, options.target, options.yes));
   using signals = listenToSignals(() => options.note('stopping: checking the history so far'));
   const seed = freshSeed();
@@ -74,12 +77,13 @@ export async function replayRecipe(
     for (const line of formatKnown(repetition.runs.map(({ results }) => results))) print(line);
   }
   const documents = repetitions.map((each) => toRepetitionDocument(each, report));
-  if (setups.length === 1) return { valid: worst(repetitions), document: documents[0] ?? {} };
+  if (setups.length === 1)
+    return { valid: worst(repetitions), document: { ...documents[0], notes } };
   print(`\n${compareRepetitions(repetitions)}`);
   const valid = worst(
     repetitions.length < setups.length ? [...repetitions, { valid: 'unknown' }] : repetitions,
   );
-  return { valid, document: { valid, builds: documents } };
+  return { valid, document: { valid, builds: documents, notes } };
 }
 
 function adaptRecipe(recipe: Recipe, { context: { subject, build } }: TestSetup): Recipe {

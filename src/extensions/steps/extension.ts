@@ -6,7 +6,7 @@ import { given } from '../../base/given.ts';
 import { withSteps as addTraces } from '../../checkers/steps/check-steps.ts';
 import { findCoverage } from '../../checkers/steps/step-events.ts';
 import type { History } from '../../history/event.ts';
-import { writeAtomically } from '../../history/write-atomically.ts';
+import { writeWithPaths } from '../../history/project-paths.ts';
 import { isRelayOutage } from '../../nemesis/fault.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { Results } from '../../runner/run/results/results.ts';
@@ -78,8 +78,7 @@ export function withSteps(base: TestExtension): Extension {
       const { plan, directory } = run;
       const { results, history } = finished;
       const replayed = planReplay(plan, results);
-      if (replayed !== undefined)
-        await writeAtomically(directory.replayPlan, [`${JSON.stringify(replayed, null, 2)}\n`]);
+      if (replayed !== undefined) await writeWithPaths(directory.replayPlan, replayed);
       return {
         ...(await base.addResults?.(run, finished)),
         ...given({

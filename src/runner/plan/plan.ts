@@ -1,4 +1,4 @@
-/** Everything that is needed to repeat a run, with every default written out. It is stored as `plan.json`. */
+/** Everything that is needed to repeat a run, with every default written out. It is stored as `plan.json`, whose paths `history/project-paths.ts` converts. */
 import type { Experiment, Trigger, ExperimentKind } from '../../checkers/steps/step-events.ts';
 import type { Mode } from '../../base/mode.ts';
 import type { NodeName, OpName } from '../../base/operation.ts';

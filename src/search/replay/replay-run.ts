@@ -10,6 +10,7 @@ import { readRunToRepeat } from '../../runner/run/results/read-run.ts';
 import type { Results } from '../../runner/run/results/results.ts';
 import { requireReplayable } from '../../extensions/restore-request.ts';
 import { restoreSetup } from '../../extensions/extensions.ts';
+import { locateFiles } from './locate-files.ts';
 
 export interface ReplayRequest {
   /** The run to replay, as a path or any other reference that `hermes check` accepts. */
@@ -43,8 +44,9 @@ export async function replayRun(
   options: Omit<FuzzRunOptions, 'plan' | 'store'>,
   observer: FuzzObserver,
 ): Promise<ReplayResult> {
-  const { directory, plan, results } = await readRunToRepeat(request.run, request.store);
-  requireReplayable(plan, request.system);
+  const { directory, plan: stored, results } = await readRunToRepeat(request.run, request.store);
+  requireReplayable(stored, request.system);
+  const { plan, notes } = await locateFiles(stored, request.system);
   const setup = await restoreSetup(plan, request.system, request.yes);
   const { store } = request;
   // The replay becomes the latest run, which `hermes diagram` draws by default.
@@ -70,9 +72,10 @@ export async function replayRun(
     otherVersion,
     notes: isKnownOther
       ? [
+          ...notes,
           `the run was recorded by version ${plan.version} (${plan.commit || 'no commit'}); this is ${version} (${commit || 'no commit'})`,
         ]
-      : [],
+      : notes,
   };
 }
 

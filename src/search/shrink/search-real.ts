@@ -64,6 +64,8 @@ export async function searchReal(search: Search, anomalyType: string): Promise<F
     stopSearch: stopAfter(stageMs * SEARCH_SHARE),
     stopMeasuring: stopAfter(stageMs),
   });
+  // The progress and the result count the same runs.
+  reproducer.tries = diagnosis?.trials ?? 0;
   const searchEnd = abortAfter(availableMs * SEARCH_SHARE);
   const start = example ? reproducer.adopt(example) : await reproducer.reproduce(recorded);
   const best =

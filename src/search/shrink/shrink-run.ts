@@ -13,7 +13,7 @@ import { withoutExperiments } from '../../checkers/steps/step-events.ts';
 import { readHistory } from '../../history/read.ts';
 import { replaceDirectory } from '../../history/replace-directory.ts';
 import { runDirectory } from '../../history/store.ts';
-import { writeAtomically } from '../../history/write-atomically.ts';
+import { writeWithPaths } from '../../history/project-paths.ts';
 import { BestEffort } from '../../runner/run/best-effort.ts';
 import { readPlan, readRunToRepeat } from '../../runner/run/results/read-run.ts';
 import { requireReplayable } from '../../extensions/restore-request.ts';
@@ -22,11 +22,12 @@ import { type ExplicitPlan, makeExplicit, sizeOf } from '../trials/explicit-plan
 import { withRecordedFaults } from './shrink-plan.ts';
 import { type Found, mainAnomaly, type Search, type ShrinkRequest } from './shrink-search.ts';
 import type { Presentation, ShrinkResult, Reproducer } from './shrink-result.ts';
+import { locateFiles } from '../replay/locate-files.ts';
 
 /** Shrinks a recorded run. Throws a `UserError` if its verdict is not invalid or the failure does not reproduce. */
 export async function shrinkRun(request: ShrinkRequest): Promise<ShrinkResult> {
-  const { directory, plan: stored, results } = await readRunToRepeat(request.run, request.store);
-  requireReplayable(stored, request.system);
+  const { directory, plan: recorded, results } = await readRunToRepeat(request.run, request.store);
+  requireReplayable(recorded, request.system);
   const anomalies =
     results?.valid === false ? selectBySignature(results.anomalies, request.signature) : [];
   const anomalyType = mainAnomaly(anomalies);
@@ -35,6 +36,11 @@ export async function shrinkRun(request: ShrinkRequest): Promise<ShrinkResult> {
       `${directory.dir} has no invalid verdict, so there is nothing to shrink.`,
       'Check it with hermes check, or record an invalid run with hermes fuzz --bug read-while-invalid.',
     );
+  // A hunt has just performed the run with its own setup.
+  const { plan: stored, notes } = request.setup
+    ? { plan: recorded, notes: [] }
+    : await locateFiles(recorded, request.system);
+  for (const note of notes) request.note(`  ${note}`);
   const history = withoutExperiments((await readHistory(directory.history)).history);
   const { events, nemesis } = history;
   const plan = withRecordedFaults(stored, nemesis);
@@ -59,7 +65,7 @@ async function finish(
   { anomaly, reproducer, best, timedOut, diagnosis }: Found,
 ): Promise<Omit<ShrinkResult, 'run'>> {
   const { request, run, first, attempts } = search;
-  const tries = reproducer.tries + (diagnosis?.trials ?? 0);
+  const { tries } = reproducer;
   if (best === undefined) {
     request.interrupt.throwIfAborted();
     for (const note of attempts.failed) request.note(`warning: ${note}`);
@@ -88,7 +94,7 @@ async function finish(
     anomaly,
     before: sizeOf(first),
     after: sizeOf(best),
-    tries: reproducer.tries + (diagnosis?.trials ?? 0),
+    tries: reproducer.tries,
     ...given({ diagnosis }),
     ...presentation,
     notes: [
@@ -119,7 +125,7 @@ function writeResult(
       request.abort.throwIfAborted();
       throw new UserError(`${attempts.failed.at(-1)}.`, `The earlier result in ${dir} is kept.`);
     }
-    await writeAtomically(output.plan, [`${JSON.stringify(best, null, 2)}\n`]);
+    await writeWithPaths(output.plan, best);
     const { files } = presentation ?? NO_DIAGRAM;
     const moved = Object.entries(files).map(([name, file]) => [name, join(dir, basename(file))]);
     return { ...(presentation ?? NO_DIAGRAM), files: Object.fromEntries(moved) };

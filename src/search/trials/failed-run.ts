@@ -7,6 +7,7 @@ import type { RunDirectory } from '../../history/store.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { BestEffort } from '../../runner/run/best-effort.ts';
 import { readRunToRepeat } from '../../runner/run/results/read-run.ts';
+import type { Results } from '../../runner/run/results/results.ts';
 
 export interface FailedRun {
   readonly directory: RunDirectory;
@@ -33,8 +34,10 @@ export async function readFailedRun(dir: string): Promise<FailedRun> {
 export async function copyRun(from: RunDirectory, into: RunDirectory): Promise<void> {
   await cp(from.dir, into.dir, { recursive: true });
   const stored = await readFile(into.results, 'utf8');
+  // The run may have moved since it was stored, and the paths of a recipe begin with `~`.
+  const { dir = from.dir } = (JSON.parse(stored) as Partial<Results>).files ?? {};
   await writeFile(
     into.results,
-    stored.replaceAll(from.dir, () => into.dir),
+    stored.replaceAll(dir, () => into.dir),
   );
 }

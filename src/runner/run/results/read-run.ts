@@ -1,9 +1,11 @@
 /** Reads a recorded run's plan, and its results if it finished. Both pass through `migrate.ts`. */
 import { readFile } from 'node:fs/promises';
+import { dirname } from 'node:path';
 import { UserError } from '../../../base/user-error.ts';
+import { resolvePaths } from '../../../history/project-paths.ts';
 import { locate, type RunDirectory } from '../../../history/store.ts';
 import type { Plan } from '../../plan/plan.ts';
-import { migratePlan, migrateResults } from './migrate.ts';
+import { migratePlan, migrateResults, type StoredPlan } from './migrate.ts';
 import type { Results } from './results.ts';
 
 export interface RecordedRun {
@@ -43,7 +45,9 @@ export async function readRunToRepeat(
 }
 
 export function readPlan(path: string): Promise<Plan | undefined> {
-  return readDocument(path, migratePlan);
+  return readDocument(path, (stored: StoredPlan) =>
+    migratePlan(resolvePaths(stored, dirname(path))),
+  );
 }
 
 export function readResults(path: string): Promise<Results | undefined> {
