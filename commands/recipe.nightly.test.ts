@@ -26,7 +26,7 @@ beforeAll(async () => {
 
 test('shrink prints the cut and the recipe as they become known, and confirms it', () => {
   expect(shrunk.stderr).toMatch(
-    /first occurred before any fault\n +trial 1: rmw, without faults: \w+[^]*\n +recipe 1 repeats the failure/,
+    /first occurred before any fault\n +trial 1: candidate 1 \(rmw, without faults\): \w+[^]*\n +recipe 1 repeats the failure/,
   );
   expect(shrunk.stdout).toMatch(/^1 recipe matches 1 of 1 failure\n\n1 rmw, without faults\n/);
   expect(shrunk.stdout).toMatch(/fails +\d of 9 runs, in about [\d.]+ s\n/);
@@ -37,7 +37,7 @@ test('shrink prints the cut and the recipe as they become known, and confirms it
 test('report --markdown has the recipe and the evidence', async () => {
   const { stdout } = await hermes(`report --markdown ${recipe}`);
   expect(readFileSync(stdout.trim(), 'utf8')).toMatch(
-    /^# `counter: nonlinearizable[^]* of 9 runs[^]*hermes replay recipe-1[^]*## Evidence[^]*✘/,
+    /^# `counter: [^]* of 9 runs[^]*hermes replay recipe-1[^]*## Evidence[^]*✘/,
   );
 });
 

@@ -81,7 +81,11 @@ export function computeCapabilities(
     faultPoints: !isThirdParty(target) || `${name} has no fault injection points`,
     mountedDisks: machine?.mount ?? NO_DISKS,
     dataFiles: machine?.files ?? NO_DISKS,
-    members: target.members !== undefined || `${name} does not support membership changes`,
+    members:
+      target.members !== undefined ||
+      (isThirdParty(target)
+        ? `the target ${name} does not declare membership changes`
+        : `${name} does not support membership changes`),
     upgrades: NO_UPGRADE,
     testFile: NO_CUSTOM_FAULTS,
     controllers: hasControllers === true || NO_CONTROLLERS,

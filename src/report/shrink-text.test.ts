@@ -26,7 +26,7 @@ test('shows the smallest run before the recipe', () => {
 });
 
 test('reports the inconclusive runs beside the failure rate', () => {
-  expect(format(2)).toContain('fails in 1 of 1 runs, and 4 more were inconclusive');
+  expect(format(2)).toContain('unmeasured rate: it ran once, and 4 more were inconclusive');
 });
 
 test('does not present a longer run as a reduction', () => {

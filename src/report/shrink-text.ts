@@ -1,4 +1,5 @@
 /** Formats the result of `hermes shrink` for the terminal. */
+import { plural } from '../base/format.ts';
 import { describeSize } from '../search/trials/explicit-plan.ts';
 import type { ShrinkResult } from '../search/shrink/shrink-result.ts';
 import { formatDiagnosis } from './hunt/diagnosis-text.ts';
@@ -23,6 +24,11 @@ function describeReduction(result: ShrinkResult): string[] {
   return [
     ...(after.operations <= MAX_DIAGRAM_OPERATIONS ? [diagram] : []),
     ...listPlanLines(result),
+    ...(diagnosis?.recipes.some(({ faults }) => faults.length > after.faults)
+      ? [
+          '  This is one failed run. A recipe may need more faults, because it must fail with new seeds.',
+        ]
+      : []),
   ];
 }
 
@@ -34,14 +40,20 @@ function listPlanLines({
   files,
   tries,
   page,
+  diagnosis,
 }: ShrinkResult): string[] {
   const stepText = steps === null ? '' : `; ${steps.after} of its ${steps.before} steps suffice`;
   const { inconclusive = 0 } = reproduction;
   const excluded = inconclusive > 0 ? `, and ${inconclusive} more were inconclusive` : '';
+  // The search kept the first run because it failed, so that run alone measures nothing.
+  const rate =
+    diagnosis !== undefined && reproduction.tries === 1
+      ? 'at an unmeasured rate: it ran once'
+      : `in ${reproduction.failures} of ${reproduction.tries} runs`;
   return [
     `✔ from  ${describeSize(before)}`,
-    `  to    ${describeSize(after)}${stepText}   (${tries} tries)`,
-    `  fails in ${reproduction.failures} of ${reproduction.tries} runs${excluded}`,
+    `  to    ${describeSize(after)}${stepText}   (${plural(tries, 'try', 'tries')})`,
+    `  fails ${rate}${excluded}`,
     `  files ${Object.values(files).join('\n        ')}`,
     ...(page === undefined ? [] : [`  page  ${page}`]),
   ];

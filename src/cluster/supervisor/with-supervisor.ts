@@ -48,7 +48,7 @@ export async function loadChangeableTarget(
   if (target?.members !== undefined && target.status !== undefined)
     return target as ChangeableTarget;
   throw new UserError(
-    `${nameOfSpec(spec)} does not support membership changes.`,
+    `${nameOfSpec(spec)} does not ${isReplica(spec) ? 'support' : 'declare'} membership changes.`,
     isReplica(spec)
       ? 'Its members are fixed at the start. Start another cluster with more nodes, or with a protocol such as hermes or raft.'
       : 'Nodes can join and leave only with the built-in store, or with a target that defines members and status.',

@@ -25,7 +25,7 @@ export interface RecipeReport extends Counts {
   readonly settings: readonly string[];
   /** The median length of the failed trials, without starting and stopping the cluster. */
   readonly medianMs: number;
-  /** Whether the counts come from a fixed number of new trials. Otherwise the search may have selected lucky ones. */
+  /** Whether the counts come from a fixed number of new trials. Otherwise they are those of all its trials so far. */
   readonly confirmed: boolean;
   readonly controls: readonly Control[];
   /** The number of failures that it matches, and their signatures. */

@@ -104,7 +104,7 @@ test('tries more pairs than there are kinds of faults, and those on one node fir
   const titles = listCandidates(cut, 0).map((recipe) => describeRecipe(recipe).title);
   expect(titles.filter((title) => title.split('then').length === 2)).toEqual([
     'kill:one, then power:one on the same node',
-    'kill:one, then kill:one',
+    'kill:one, then another',
     'power:one, then kill:one',
   ]);
 });
@@ -127,6 +127,16 @@ test('prefers a reliable pair to a single fault that failed first, but rarely fa
     (plan) => has(plan, 'partition') && (has(plan, 'pause') || ++singles === 1 || singles > 9),
   );
   expect(result.recipes.map(({ title }) => title)).toEqual(['pause:one, then partition:one']);
+});
+
+test('an unconfirmed recipe counts its later passes too', async () => {
+  const stop = new AbortController();
+  const system: System = (_, trial) => {
+    if (trial === 5) stop.abort();
+    return trial === 0;
+  };
+  const { recipes } = await diagnose([createCut()], system, stop.signal);
+  expect(recipes).toMatchObject([{ confirmed: false, failures: 1, tries: 6 }]);
 });
 
 test('gives two defects two recipes, and lists the failure that neither explains', async () => {

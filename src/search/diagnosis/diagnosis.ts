@@ -28,7 +28,7 @@ import {
 } from './reduce-recipe.ts';
 import type { FailedTrial, TrialResult } from '../trials/classify-trial.ts';
 import { failsMoreOften } from './statistics.ts';
-import type { Sample } from '../trials/run-batch.ts';
+import { Sample } from '../trials/run-batch.ts';
 
 export interface DiagnosisOptions extends Omit<ReductionOptions, 'run'> {
   /** The directory in which each recipe gets a subdirectory. */
@@ -72,6 +72,8 @@ export class Diagnosis {
   readonly #work = new Set<Promise<unknown>>();
   /** The reason for each inconclusive trial. */
   readonly #inconclusive: string[] = [];
+  /** All conclusive trials of each recipe, by its JSON. A sample has only those of one stage of the search. */
+  readonly #totals = new Map<string, Sample<Recipe>>();
   #trials = 0;
   #writes: Promise<unknown> = Promise.resolve();
 
@@ -113,6 +115,8 @@ export class Diagnosis {
       );
       if (result !== null) this.#trials++;
       if (result?.outcome === 'inconclusive') this.#inconclusive.push(result.why);
+      if (result?.outcome === 'failed') this.#getTotal(recipe).failed.push(result);
+      if (result?.outcome === 'passed') this.#getTotal(recipe).passes++;
       return result;
     };
     this.#failures.push({ ...cut, run, dir, attempts: 0 });
@@ -123,10 +127,16 @@ export class Diagnosis {
   /** Waits for all searches, which end early if the diagnosis is stopped, and removes the trials. */
   async finish(): Promise<void> {
     while (this.isActive) await Promise.all(this.#work);
+    // The trials since a recipe was last written may have changed its counts.
+    for (const [dir, entry] of this.#entries) if (!entry.isConfirmed) this.#update(dir, entry);
     await this.#writes;
     await this.#attempts.try('removing the trials', () =>
       rm(this.trialStore, { recursive: true, force: true }),
     );
+  }
+
+  #getTotal(recipe: Recipe): Sample<Recipe> {
+    return this.#totals.getOrInsertComputed(JSON.stringify(recipe), () => new Sample(recipe));
   }
 
   #start(work: () => Promise<void>): void {
@@ -223,8 +233,10 @@ export class Diagnosis {
   }
 
   #report(dir: string, { sample, controls, isConfirmed, example }: Entry): RecipeReport {
-    const { candidate: recipe, failures, tries } = sample;
-    const failed = failures > 0 ? sample.failed : [example];
+    const { candidate: recipe } = sample;
+    // The search selected its sample because that failed, so the sample alone would overstate the rate.
+    const { failures, tries } = isConfirmed ? sample : this.#getTotal(recipe);
+    const failed = sample.failures > 0 ? sample.failed : [example];
     const matched = this.#failures.filter((failure) => matchesRecipe(recipe, failure.recipe));
     const durationsMs = failed.map(({ durationMs }) => durationMs).sort((a, b) => a - b);
     return {

@@ -5,7 +5,7 @@ import { cutRun } from './cut-run.ts';
 import { planTrial, withSteps } from './plan-trial.ts';
 import { nameStep } from './recipe-text.ts';
 import { createRun, parseFaults, S } from './recipe.case.ts';
-import type { CutRun, Recipe } from './recipe.ts';
+import { type CutRun, nameInPart, type Recipe } from './recipe.ts';
 
 const HANDOVER = {
   part: { type: 'handover' },
@@ -164,7 +164,7 @@ test('the trial of a run with episodes keeps their faults apart from those of th
   const run = createRun(faults, 20, { coverage, timeLimitMs: 160_000 });
   const { recipe } = cutRun(run)[0] as CutRun;
   const listKinds = (without: string) => {
-    const steps = recipe.steps.filter((step) => nameStep(step) !== without);
+    const steps = recipe.steps.filter((step) => nameInPart(step) !== without);
     return planTrial(withSteps(recipe, steps), 1).faults.map(({ kind }) => kind);
   };
   expect(listKinds('')).toEqual(faults.map(({ kind }) => kind));

@@ -9,16 +9,18 @@ import {
   findCommonNode,
   listRepeated,
   nameInPart,
+  nameShape,
   overlaps,
   type Recipe,
   type Step,
 } from './recipe.ts';
-import { findWait, isHandover } from '../../nemesis/timing-access.ts';
+import { findEpisode, findWait, isHandover } from '../../nemesis/timing-access.ts';
 import { summarizeFault } from '../../nemesis/fault-summary.ts';
 
 /** Returns a name such as `kill:one`, or `pause:one of db` if the system has several kinds of services. */
 export function nameStep(step: Step): string {
-  return step.role === undefined ? nameInPart(step) : `${nameInPart(step)} of ${step.role}`;
+  const name = findEpisode(step)?.isScripted ? nameInPart(step) : nameShape(step);
+  return step.role === undefined ? name : `${name} of ${step.role}`;
 }
 
 /** Adds what the fault interrupts, as in `kill:one before the sync of log`. */
@@ -56,15 +58,18 @@ export function formatTitle({ steps, plan, schedule }: Recipe): string {
     return `${plan.workload.name}, without faults${plan.final.tour ? ' before the final partitions' : ''}`;
   const name = (step: Step): string =>
     `${isHandover(step) ? 'moving partitions' : nameWithMoment(step)}${step.isAdded ? ' (added)' : ''}`;
-  const sequence = listRepeated(steps).map((step, i, all) =>
-    i === 0 ? name(step) : `, ${overlaps(step, all[i - 1]) ? 'meanwhile' : 'then'} ${name(step)}`,
-  );
+  const sequence = listRepeated(steps).map((step, i, all) => {
+    const previous = all[i - 1];
+    if (previous === undefined) return name(step);
+    const next = name(step) === name(previous) ? 'another' : name(step);
+    return `, ${overlaps(step, previous) ? 'meanwhile' : 'then'} ${next}`;
+  });
   const background = steps
     .filter(({ isBackground }) => isBackground)
     .map((step) => (schedule === undefined ? `${name(step)} throughout` : name(step)));
   return [
     `${sequence.join('')}${findCommonNode(steps) === undefined ? '' : ' on the same node'}`,
-    joinList(background),
+    joinList([...new Set(background)]),
   ]
     .filter(Boolean)
     .join(', with ');
@@ -73,7 +78,8 @@ export function formatTitle({ steps, plan, schedule }: Recipe): string {
 function describeStep(step: Step, { steps, schedule }: Recipe): string {
   if (isHandover(step))
     return `${nameStep(step)}: the majority moves after each acknowledged update`;
-  if (schedule !== undefined) return `${nameStep(step)}, as in the failed run`;
+  if (schedule !== undefined)
+    return `${nameStep(step)}, as in the ${findEpisode(step) ? 'episodes of the ' : ''}failed run`;
   const { nodes, forNs, isBackground, shape } = step;
   const after = findWait(step, 'operation');
   const target = nodes === 'leader' && shape !== 'leader' ? ' on the leader' : '';

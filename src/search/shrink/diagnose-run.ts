@@ -52,11 +52,15 @@ export async function diagnoseRun(
   });
   const queue = createDrainingQueue<Recipe>(new JobLimit(initialJobs, options.width));
   let trials = 0;
+  // Recipes with one title may differ in their durations, settings and workloads, and each has its own counts.
+  const variants = new Map<string, number>();
+  const describe = (recipe: Recipe): string =>
+    `candidate ${variants.getOrInsert(JSON.stringify(recipe), variants.size + 1)} (${formatTitle(recipe)})`;
   const runner: RecipeRunner = (recipe, seed, stop) =>
     queue.add(recipe, stop, async () => {
       const trial = await runRecipe(setup, recipe, seed, diagnosis.trialStore, stop);
       const why = trial.outcome === 'inconclusive' ? ` (${trial.why})` : '';
-      if (!stop.aborted) print(`trial ${++trials}: ${formatTitle(recipe)}: ${trial.outcome}${why}`);
+      if (!stop.aborted) print(`trial ${++trials}: ${describe(recipe)}: ${trial.outcome}${why}`);
       return trial;
     });
   const settings = {

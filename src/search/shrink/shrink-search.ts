@@ -9,6 +9,7 @@ import type { Failure } from './shrink-parallel.ts';
 import { describeSize, type ExplicitPlan, sizeOf } from '../trials/explicit-plan.ts';
 import type { DrawFailure } from '../trials/failed-run.ts';
 import type { Reproducer } from './shrink-result.ts';
+import { plural } from '../../base/format.ts';
 
 /** The parts of shrinking that need the simulator or the reports, which the search does not import. */
 export interface ShrinkTools {
@@ -81,6 +82,8 @@ export function reportProgress(
     last = text;
     // Simulated runs are fast, so only improvements are printed.
     if (improved || best.sim === undefined)
-      note(`  after ${reproducer.tries} tries: ${improved ? '' : 'still '}${text}`);
+      note(
+        `  after ${plural(reproducer.tries, 'try', 'tries')}: ${improved ? '' : 'still '}${text}`,
+      );
   };
 }

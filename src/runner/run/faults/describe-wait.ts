@@ -17,7 +17,7 @@ export function describeWait(current: readonly FaultState[], nowNs: number): str
     if (event === undefined) return [];
     if (entries[0]?.state === 'planned') return event;
     const nodes = new Set(entries.flatMap((entry) => entry.nodes));
-    return `${[...nodes].join(', ') || 'a new node'} ${event}`;
+    return `${[...nodes].toSorted().join(', ') || 'a new node'} ${event}`;
   });
   return events.length === 0 ? undefined : `waiting for ${events.join(', and for ')}`;
 }
@@ -31,7 +31,9 @@ function findWaitStartNs({ state, waitsSinceNs, startNs, endNs }: FaultState): n
 function nameAwaited({ fault, state, waitsFor }: FaultState): string | undefined {
   if (state === 'planned') return waitsFor && WAITS[waitsFor];
   if (fault.kind !== 'member')
-    return state === 'stopping' && KINDS[fault.kind].restarts ? 'to restart' : undefined;
+    return state === 'stopping' && KINDS[fault.kind].restarts
+      ? 'to be ready after a restart'
+      : undefined;
   if (fault.shape === 'add') return 'to join and leave again';
   if (fault.shape === 'join') return state === 'starting' ? 'to join' : 'to leave';
   return state === 'starting' ? 'to leave' : 'to rejoin';
