@@ -4,7 +4,7 @@ import { Args, Flags } from '../src/cli/oclif.ts';
 export default class ReportCommand extends HermesCommand {
   static override summary = "write a run's HTML report, or a bug report in Markdown";
   static override description =
-    'RUN is a run directory, a file in it, a history file, or a seed; the default is the latest run. The report is one self-contained HTML file with the verdict, the evidence and a timeline. A history that has no verdict yet is checked first. With --markdown, RUN is a recipe or an invalid run, and the report is ready to file as an issue: it has the versions, the settings, the recipe with its counts, the evidence and the log lines around it. Secrets that hermes knows are masked.';
+    'RUN is a run directory, a file in it, a history file, or a seed; the default is the latest run. The report is one self-contained HTML file with the verdict, the evidence and a timeline. A history that has no verdict yet is checked first. With --markdown, RUN is a recipe or an invalid run, and the report is ready to file as an issue: it has the configuration, the evidence, the faults and the logs. Secrets that hermes knows are masked.';
   static override examples = [
     '<%= config.bin %> report',
     '<%= config.bin %> report histories/examples/read-while-invalid.jsonl --out example.html',

@@ -127,7 +127,7 @@ export function faultsNear(
   );
 }
 
-function affects({ value: { nodes, links } }: FaultInterval, node: string): boolean {
+export function affects({ value: { nodes, links } }: FaultInterval, node: string): boolean {
   return (nodes.length > 0 ? nodes : links.flat()).includes(node);
 }
 

@@ -1,3 +1,5 @@
+import { homedir } from 'node:os';
+import { resolve } from 'node:path';
 import { expect, test } from 'vitest';
 import { rememberSecrets } from '../../base/secrets.ts';
 import { createRun } from '../../search/diagnosis/recipe.case.ts';
@@ -23,7 +25,7 @@ function formatCrash(text: string, changes: Partial<BugReportInput> = {}): strin
   }));
   const logs = {
     focus: { name: 'the exit of n1', timeNs: 500e9 },
-    nodes: [{ node: 'n1', startNs: 0, total: 1000, lines }],
+    nodes: [{ node: 'n1', startNs: 0, total: 1000, fatalLine: 500, lines }],
   };
   return formatBugReport({
     plan,
@@ -31,6 +33,7 @@ function formatCrash(text: string, changes: Partial<BugReportInput> = {}): strin
     history,
     logs,
     recipe: { ...RECIPE, shows: [text] },
+    dir: 'histories/recipe-1',
     ...changes,
   });
 }
@@ -48,21 +51,90 @@ test('has the settings, the counts and the log lines around the failure', () => 
   expect(report).not.toMatch(/line [17]00\n/);
 });
 
-test('lists the last faults before the anomaly, and none after it', () => {
+/** Returns the report of a crash of n1 at 29.5 s. A kill begins in every second, and only the third affects n1. */
+function formatKills(
+  results: Partial<Results> = {},
+  changes: Partial<BugReportInput> = {},
+): string {
   const { history } = createRun([], 1, {});
   const nemesis = Array.from({ length: 40 }, (_, id) => ({
     f: 'start kill',
     time: id * 1e9,
-    value: { id, nodes: ['n1'], links: [] },
+    value: { id, nodes: [id === 2 ? 'n1' : 'n2'], links: [] },
   })) as unknown as typeof history.nemesis;
   const anomalies = [{ type: 'crash', why: '', operations: [], detail: { node: 'n1' } }];
-  const report = formatCrash('', {
+  return formatCrash('', {
     history: { ...history, nemesis },
     samples: [{ type: 'exit', node: 'n1', time: 29.5e9 }],
-    results: { valid: false, anomalies, serverCommand: 'db --sync' } as unknown as Results,
+    results: {
+      valid: false,
+      anomalies,
+      faults: [],
+      nodes: ['n1'],
+      again: '',
+      ...results,
+    } as unknown as Results,
+    ...changes,
   });
-  expect(report).toMatch(/10 earlier faults, and then:\n.* from 10000\.[^`]* 29000\.000 ms on\n`/);
-  expect(report).toContain('```text\ndb --sync\n```');
+}
+
+test("lists the last faults and the one on the anomaly's node in order, and none after it", () => {
+  expect(formatKills()).toMatch(
+    /9 earlier faults omitted\n.*n1.* from 2000\..*\n.* from 10000\.[^`]* 29000\.000 ms on\n +29500\.000 ms +the anomaly is observed\n`/,
+  );
+});
+
+test('names the leader at the time of the anomaly', () => {
+  const polledLeaders = [1, 20, 31].map((second, i) => ({
+    node: `n${i + 1}`,
+    sinceMs: second * 1000,
+  }));
+  const report = formatKills({ polledLeaders });
+  expect(report).toContain(
+    'n2 was the leader since 20000.000 ms, and had replaced n1, on which the anomaly occurred',
+  );
+  expect(report).not.toContain('n3 is reported');
+});
+
+test('has the log from before the fault until the anomaly, within the size of an issue', () => {
+  const lines = Array.from({ length: 4000 }, (_, i) => ({
+    line: i + 1,
+    timeNs: i * 1e7,
+    text: `line ${i} ${'x'.repeat(490)}`,
+  }));
+  const nodes = ['n1', 'n2', 'n3'].map((node) => ({ node, startNs: 0, total: 4000, lines }));
+  const servers = nodes.map(({ node }) => ({
+    node,
+    command: 'db',
+    files: { a: 'y'.repeat(50_000) },
+  }));
+  const report = formatKills(
+    { servers },
+    { logs: { focus: { name: 'the exit', timeNs: 29.5e9 }, nodes } },
+  );
+  expect(report).toMatch(/line 198 .*\n[^`]*line 203 [^`]*lines omitted[^`]*line 2950 /);
+  expect(report).not.toMatch(/line 29[89]\d /);
+  expect(report.length).toBeLessThan(65_536);
+});
+
+test("has each node's command and files, or the one command that an earlier release stored", () => {
+  const servers = ['n1', 'n2'].map((node) => ({
+    node,
+    command: `${homedir()}/db --id ${node}`,
+    files: { 'db.conf': `id = ${node}\n` },
+  }));
+  expect(formatKills({ servers })).toMatch(
+    /\n~\/db --id n2\n```\n\n`db.conf`.*\n\n```text\nid = n2\n```/,
+  );
+  expect(formatKills({ serverCommand: 'db --sync' })).toContain('```text\ndb --sync\n```');
+});
+
+test('names the files to attach, but no private key', () => {
+  const target = { path: resolve('db.ts'), sha256: '' };
+  const { plan } = createRun([], 1, { target, flags: { key: resolve('client.key') } });
+  expect(formatCrash('', { plan })).toMatch(
+    /\nhistories\/recipe-1\/\ndb\.ts\n```[^]*\nhermes replay recipe-1\n/,
+  );
 });
 
 test('lists the images of services as their versions', () => {
@@ -94,11 +166,13 @@ test.each([
     focus: { name: text, timeNs: 0 },
     nodes: [{ node: text, startNs: 0, total: 1, lines: [{ line: 0, timeNs: 0, text }] }],
   };
-  const report = formatCrash(text, { logs });
+  const servers = [{ node: text, command: text, files: { [text]: text } }];
+  const polledLeaders = [{ node: text, sinceMs: 0 }];
+  const report = `${formatCrash(text, { logs })}${formatKills({ servers, polledLeaders })}`;
   const outside = report
     .replaceAll(/^(`{3,})text\n[^]*?\n\1$/gm, '')
     .replaceAll(/(?<!`)(`+)(?!`).+?(?<!`)\1(?!`)/g, 'CODE');
-  expect(outside).toMatch(/^# CODE\n[^]*surround CODE,[^]*### CODE\n/);
+  expect(outside).toMatch(/^# CODE\n[^]*lead to CODE,[^]*### CODE\n/);
   expect(outside).not.toMatch(/[<@[`|\\]|[#-]12/);
 });
 

@@ -1,25 +1,31 @@
 /** Renders a failed run, and its recipe if it has one, as a bug report in Markdown. */
-import { formatSeconds, plural } from '../../base/format.ts';
+import { basename, resolve } from 'node:path';
+import { joinList, plural } from '../../base/format.ts';
 import { escapeBidi, printable } from '../../base/printable.ts';
 import { redact, redactCommand, redactReport } from '../../base/secrets.ts';
+import { shellQuote } from '../../base/shell-quote.ts';
+import { truncate } from '../../base/truncate.ts';
 import { findTrace } from '../../checkers/steps/step-events.ts';
 import { withoutParameters } from '../../checkers/steps/trace-text.ts';
 import type { Anomaly, Verdict } from '../../checkers/verdict.ts';
 import type { RecipeReport } from '../../search/diagnosis/diagnosis-result.ts';
 import { listSettings } from '../../search/diagnosis/recipe-text.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
+import { listPlanFiles } from '../../runner/plan/plan-files.ts';
 import { nameSystem } from '../../runner/plan/system-name.ts';
 import type { LogExcerpt } from '../../runner/run/logs/log-excerpt.ts';
 import type { Results } from '../../runner/run/results/results.ts';
 import type { History } from '../../history/event.ts';
-import { findAnomalySpan } from '../charts/anomaly-span.ts';
+import { hideHome, toProjectPath } from '../../history/project-paths.ts';
 import type { Sample } from '../charts/run-series.ts';
-import { describeFaults, listFaults } from '../fault-lines.ts';
+import { formatMs } from '../fault-lines.ts';
 import { recipeLines } from '../hunt/recipe-lines.ts';
 import { formatLines } from '../hunt/safe-lines.ts';
 import { type Line, withText } from '../text.ts';
 import { summarizeAnomalies, verdictText } from '../verdict-text.ts';
 import type { Comparison } from '../../checkers/serial/comparison.ts';
+import { buildChronology, type Chronology } from './chronology.ts';
+import { selectLines } from './select-lines.ts';
 
 export interface BugReportInput {
   readonly plan: Plan;
@@ -29,13 +35,13 @@ export interface BugReportInput {
   readonly samples?: readonly Sample[];
   readonly logs: LogExcerpt | undefined;
   readonly recipe: RecipeReport | undefined;
+  /** The directory of the run or of the recipe. */
+  readonly dir: string;
 }
 
-/** These limits keep a report below the 65,536 characters that a GitHub issue may have. */
-const MAX_LOG_LINES = 90;
-const MAX_FAULTS = 20;
-/** The share of the log lines that may follow the violation. */
-const AFTER_SHARE = 0.25;
+/** These numbers of characters keep a report below the 65,536 that a GitHub issue may have. The nodes share them. */
+const MAX_LOG_LENGTH = 32_000;
+const MAX_FILES_LENGTH = 12_000;
 const VERSION_HINT = 'no version, which the target can supply in "needs"';
 
 /**
@@ -48,35 +54,28 @@ export function formatBugReport(raw: BugReportInput): string {
     results: maskStrings(raw.results),
     recipe: raw.recipe && maskStrings(raw.recipe),
   };
-  const { plan, results, history, recipe, logs } = input;
+  const { plan, results, history, logs } = input;
   const anomalies = results.anomalies.map(withoutData);
   const comparison = results.comparison && withoutTraceData(results.comparison);
   const verdict = { ...results, anomalies, comparison, operations: results.ops } as Verdict;
   const evidence = verdictText({ verdict, history });
-  const faults = listEarlierFaults(input);
+  const chronology = buildChronology(input);
   const sections = [
-    `# ${span(formatTitle(input))}`,
+    `# ${span(formatTitle(input, chronology))}`,
     results.caveat !== undefined && `**Caveat:** ${span(results.caveat)}`,
     '## Versions and settings',
     block(formatLines(listVersions(plan)), redactCommand),
-    ...(raw.results.serverCommand === undefined
-      ? []
-      : [
-          'The first node was started with this command:',
-          block([raw.results.serverCommand], redactCommand),
-        ]),
     '## How to reproduce',
-    ...(recipe === undefined
-      ? [block([raw.results.again], redactCommand)]
-      : describeRecipe(recipe)),
+    ...describeReproduction(input, raw.results.again),
     '## Evidence',
     `All times are relative to the start of the run with the seed ${plan.seed}.`,
     // The help command would show the path of this installation.
     block([evidence.replace(/\n {2}help {2}[^]*$/, '')]),
-    ...(faults.length === 0 ? [] : ['## Faults before the anomaly', block(faults)]),
-    ...(logs === undefined ? [] : describeLogs(logs)),
+    ...describeChronology(chronology),
+    ...describeServers(raw.results),
+    ...(logs === undefined ? [] : describeLogs(logs, chronology, history)),
   ];
-  return redactReport(`${sections.filter(Boolean).join('\n\n')}\n`);
+  return hideHome(redactReport(`${sections.filter(Boolean).join('\n\n')}\n`));
 }
 
 /** A report is meant to be published, and the parameters of a step may be anybody's data. */
@@ -101,9 +100,19 @@ function maskStrings<T>(document: T): T {
   ) as T;
 }
 
-function formatTitle({ plan, results: { anomalies, why }, recipe }: BugReportInput): string {
-  const failure = recipe?.shows[0] ?? (anomalies.length > 0 ? summarizeAnomalies(anomalies) : why);
-  return `${describeSystem(plan)}: ${failure}${recipe === undefined ? '' : ` (${recipe.title})`}`;
+function formatTitle(
+  { plan, results: { anomalies, why } }: BugReportInput,
+  { suspects }: Chronology,
+): string {
+  const [first] = anomalies;
+  const failure =
+    first?.type === 'nonlinearizable' && first.form
+      ? first.form
+      : first
+        ? summarizeAnomalies([first])
+        : why;
+  const kinds = [...new Set(suspects.map(({ kind }) => kind))];
+  return `${describeSystem(plan)}: ${failure}${kinds.length === 0 ? '' : `, with ${joinList(kinds)} faults`}`;
 }
 
 function describeSystem(plan: Plan): string {
@@ -132,40 +141,82 @@ function listVersions(plan: Plan): Line[] {
   ]);
 }
 
+function describeReproduction({ plan, recipe, dir }: BugReportInput, again: string): string[] {
+  const name = basename(dir);
+  const files = listPlanFiles(plan).map(({ path }) => toProjectPath(path, dir));
+  const replay = `hermes replay ${shellQuote(name)}`;
+  return [
+    ...(recipe === undefined ? [] : describeRecipe(recipe)),
+    `Attach this directory, which has the ${recipe ? 'recipe' : 'plan'}, the history and the complete logs${files.length === 0 ? '' : ', and these files with those that they import or name'}:`,
+    block([`${toProjectPath(resolve(dir), dir)}/`, ...files], redactCommand),
+    `In a directory that has ${span(name)}${files.length === 0 ? '' : ', and the other files at those paths'}, this command repeats the test:`,
+    block([replay], redactCommand),
+    recipe === undefined && plan.sim === undefined && plan.exact === undefined
+      ? 'The timing differs from run to run, so it may take several tries.'
+      : '',
+    // The command of a replay only names the directory of that run.
+    ...(again.startsWith('hermes fuzz')
+      ? ['The run was started with this command:', block([again], redactCommand)]
+      : []),
+  ];
+}
+
 function describeRecipe(recipe: RecipeReport): string[] {
   const repetition =
     recipe.faults.length === 0 ? '' : ', and repeats the faults on one node after another';
   return [
-    `Each run starts a new cluster with a new seed${repetition}. A control is the same test without one factor.`,
+    `Each run starts a new cluster with a new seed${repetition}.${recipe.controls.length === 0 ? '' : ' A control is the same test without one factor.'}`,
     block(formatLines(recipeLines(recipe))),
-    'With a copy of the directory of the recipe, this command repeats it:',
-    block([`hermes replay ${recipe.dir.split(/[\\/]/).findLast(Boolean)}`]),
   ];
 }
 
-/** Lists the last faults that began before the evidence of the leading anomaly was complete. */
-function listEarlierFaults({ history, results, samples = [] }: BugReportInput): string[] {
-  const endNs = findAnomalySpan(results.anomalies, history.events, samples)?.toNs ?? Infinity;
-  const earlier = listFaults(history).filter(({ fromNs }) => fromNs <= endNs);
-  const lines = describeFaults(history, earlier.slice(-MAX_FAULTS));
-  const omitted = earlier.length - lines.length;
-  return omitted > 0 ? [`${plural(omitted, 'earlier fault')}, and then:`, ...lines] : lines;
+function describeChronology({ leader, lines }: Chronology): string[] {
+  if (lines.length === 0) return [];
+  return [
+    '## Faults and leaders before the anomaly',
+    leader === undefined
+      ? 'No leader was recorded before the anomaly.'
+      : `When the anomaly was observed, ${span(leader)}. hermes may learn of an election a second or more after it.`,
+    block(lines),
+  ];
 }
 
-function describeLogs({ focus, nodes }: LogExcerpt): string[] {
+/** A run of an earlier release has only the command of the first node. */
+function describeServers({ nodes, serverCommand, servers }: Results): string[] {
+  const all =
+    servers ?? (serverCommand ? [{ node: nodes[0] ?? '', command: serverCommand, files: {} }] : []);
+  const limit = Math.floor(
+    MAX_FILES_LENGTH / all.flatMap(({ files }) => Object.keys(files)).length,
+  );
+  const sections = all.flatMap(({ node, command, files }) => [
+    `### ${span(node)}`,
+    block([command], redactCommand),
+    ...Object.entries(files).flatMap(([name, text]) => [
+      `${span(name)}, in its data directory${text.length > limit ? ' (results.json has the whole file)' : ''}:`,
+      block([truncate(redactCommand(text).trimEnd(), limit)], redactCommand),
+    ]),
+  ]);
+  return sections.length === 0 ? [] : ['## Commands and configuration files', ...sections];
+}
+
+function describeLogs(
+  { focus, nodes }: LogExcerpt,
+  { suspects, span: evidence }: Chronology,
+  { events }: History,
+): string[] {
+  const times = suspects.flatMap(({ fromNs, toNs }) => [fromNs, toNs ?? Infinity]);
+  const period = {
+    momentsNs: [...times, evidence?.fromNs ?? Infinity].filter((ns) => ns < focus.timeNs),
+    anomalyNs: focus.timeNs,
+    endNs: events.at(-1)?.time ?? 0,
+  };
   const logged = nodes.filter(({ lines }) => lines.length > 0);
-  const limit = Math.ceil(MAX_LOG_LINES / logged.length);
-  const excerpts = logged.flatMap(({ node, lines, fatalLine }) => {
-    const before = lines.filter(({ line, timeNs }) =>
-      fatalLine === undefined ? timeNs <= focus.timeNs : line <= fatalLine,
-    ).length;
-    const shown = lines.slice(0, before + Math.ceil(limit * AFTER_SHARE)).slice(-limit);
-    return [
-      `### ${span(node)}`,
-      block(shown.map(({ timeNs, text }) => `${formatSeconds(timeNs)}  ${text}`)),
-    ];
-  });
-  const introduction = `These lines surround ${span(focus.name)}, at ${formatSeconds(focus.timeNs)}.`;
+  const excerpts = logged.flatMap((each) => [
+    `### ${span(each.node)}`,
+    block(selectLines(each, period, MAX_LOG_LENGTH / logged.length)),
+  ]);
+  const start = suspects[0] ? `from before the fault at ${formatMs(suspects[0].fromNs)} ms ` : '';
+  const introduction = `These lines lead ${start}to ${span(focus.name)}, at ${formatMs(focus.timeNs)} ms.`;
   return excerpts.length === 0 ? [] : ['## Logs', introduction, ...excerpts];
 }
 

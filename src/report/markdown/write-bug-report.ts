@@ -21,6 +21,9 @@ import { writeAtomically } from '../../history/write-atomically.ts';
 import type { ReportDocument, ReportOptions } from '../html/read-report.ts';
 import { formatBugReport } from './bug-report.ts';
 
+/** The report selects from this many lines, so that it reaches a fault that long preceded the anomaly. */
+const MAX_LOG_LINES = 30_000;
+
 /** Throws a `UserError` unless the argument is a recipe, an invalid run or a run with differences from serial runs. */
 export async function writeBugReport(
   argument: string | undefined,
@@ -45,8 +48,16 @@ export async function writeBugReport(
   const samples = await readSamples(directory.events).catch(() => []);
   // The logs surround the anomaly that leads the evidence, although another may be earlier.
   const leading = { ...all, anomalies: anomalies.filter((each, i) => i === 0 || isCrash(each)) };
-  const logs = await readLogExcerpt(directory, { plan, history, samples }, leading);
-  const text = formatBugReport({ plan, results, history, samples, logs, recipe: stored?.report });
+  const logs = await readLogExcerpt(directory, { plan, history, samples }, leading, MAX_LOG_LINES);
+  const text = formatBugReport({
+    plan,
+    results,
+    history,
+    samples,
+    logs,
+    recipe: stored?.report,
+    dir: directory.dir,
+  });
   await writeAtomically(file, [text]);
   return { file, bytes: Buffer.byteLength(text), valid: all.valid, history: directory.history };
 }

@@ -19,6 +19,7 @@ import type { Tally } from './load/tally.ts';
 import type { UpdateCounts } from './load/count-updates.ts';
 import type { Evidence, Requirement } from '../requirements/requirement.ts';
 import type { Outage, ScheduleShortfall } from '../requirements/required-service.ts';
+import type { ReportedLeader } from './monitor/leader-changes.ts';
 
 /** The unexpected exit of a replica, with its time. */
 export type TimedExit<E extends Exit = Exit> = E & { readonly timeNs: number };
@@ -106,6 +107,8 @@ export interface RunRecord {
   readonly failedUpdates?: number;
   /** How often the leader changed. It is absent if the system reports no leader. */
   readonly leaderChanges?: number | undefined;
+  /** The successive leaders, if only the target's `leader` reports them. */
+  readonly polledLeaders?: readonly ReportedLeader[];
   /** The nodes that did not serve again after all faults were healed. */
   readonly notRecovered: readonly NotRecovered[];
   readonly notServed: readonly FailedRead[];

@@ -58,6 +58,7 @@ export async function readLogExcerpt(
   directory: RunDirectory,
   run: LoggedRun,
   outcome: Outcome,
+  maxLines: number = MAX_LINES,
 ): Promise<LogExcerpt | undefined> {
   if (outcome.valid === true) return undefined;
   const isSimulated = run.plan.sim !== undefined;
@@ -65,7 +66,7 @@ export async function readLogExcerpt(
   const logs = nodeLogs(directory.nodes).filter(([node]) => times.has(node));
   if (logs.length === 0) return undefined;
   const focus = findFocus(run, outcome, times);
-  const limit = Math.ceil(MAX_LINES / logs.length);
+  const limit = Math.ceil(maxLines / logs.length);
   const nodes = logs.map(async ([node, file]): Promise<NodeExcerpt> => {
     const records = times.get(node) ?? [];
     const total = records.at(-1)?.lines ?? 0;

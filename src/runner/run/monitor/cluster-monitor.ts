@@ -79,8 +79,11 @@ export class ClusterMonitor {
 
   stop(): Pick<RunRecord, 'crashes' | 'changes'> & Partial<RunRecord> {
     this.leader.stop();
+    const reported = countReportedChanges(this.#changes);
+    const polledLeaders = reported === undefined ? this.leader.terms : [];
     return {
-      leaderChanges: countReportedChanges(this.#changes) ?? this.leader.changes,
+      leaderChanges: reported ?? this.leader.changes,
+      ...(polledLeaders.length > 0 && { polledLeaders }),
       crashes: [...this.crashes, ...this.#undecided],
       knownCrashes: [...this.knownCrashes],
       excusedExits: this.excusedExits,

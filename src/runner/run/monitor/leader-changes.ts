@@ -13,6 +13,12 @@ type PolledSystem = Pick<System, 'leader' | 'isLeaderless' | 'nowNs' | 'at'>;
 interface Sample {
   readonly leader: NodeName;
   readonly timeNs: number;
+  readonly responseNs: number;
+}
+
+export interface ReportedLeader {
+  readonly node: NodeName;
+  readonly sinceMs: number;
 }
 
 /** Returns the changes that the nodes' statuses show, or undefined if the nodes report no leader. */
@@ -45,10 +51,17 @@ export class LeaderPoll {
     return this.#beganLeaderless && this.#endsLeaderless ? [] : this.#samples;
   }
 
+  /** The successive leaders, each with the time at which it was first reported. */
+  get terms(): ReportedLeader[] {
+    return this.#leaders
+      .filter(({ leader }, i, all) => leader !== all[i - 1]?.leader)
+      .map(({ leader, responseNs }) => ({ node: leader, sinceMs: Math.round(responseNs / 1e6) }));
+  }
+
   /** It is undefined until a leader has been seen. */
   get changes(): number | undefined {
-    const terms = this.#leaders.filter(({ leader }, i, all) => leader !== all[i - 1]?.leader);
-    return terms.length === 0 ? undefined : terms.length - 1;
+    const { length } = this.terms;
+    return length === 0 ? undefined : length - 1;
   }
 
   /**
@@ -68,7 +81,8 @@ export class LeaderPoll {
       .then(async (leader) => {
         this.#endsLeaderless = leader === undefined;
         if (isFirst) this.#beganLeaderless = leader === undefined;
-        if (leader !== undefined) this.#samples.push({ leader, timeNs });
+        if (leader !== undefined)
+          this.#samples.push({ leader, timeNs, responseNs: this.#clock.nowNs() });
         // Otherwise, the request to the leader may only have timed out.
         else if (isFirst && (await system.isLeaderless?.())) this.stop();
       })

@@ -132,6 +132,8 @@ export interface Results
   readonly longestFaultMs: Readonly<Record<string, number>>;
   /** How often the leader changed. It is absent if the system reports no leader. */
   readonly leaderChanges?: number;
+  /** The successive leaders that the target's `leader` named. It is asked once per second. */
+  readonly polledLeaders?: RunRecord['polledLeaders'];
   /** With `--races`, how often concurrent compare-and-sets expected the same current value. */
   readonly races?: number;
   /** The number of final reads, which cover every key on every node after healing. */
@@ -276,6 +278,7 @@ export function makeResults(parts: ResultParts): Results {
     outcomes: tally.outcomes,
     longestFaultMs: measureLongestFaults(runRecord.faults),
     ...given({ updates: runRecord.updates, leaderChanges: runRecord.leaderChanges }),
+    ...given({ polledLeaders: runRecord.polledLeaders }),
     ...given({ races: plan.clients.races && countRaces(events) }),
     finalReads: events.filter(({ type }) => type === 'invoke').length - tally.invoked,
     ...given({ finalWrite: runRecord.finalWrite }),
