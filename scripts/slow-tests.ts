@@ -29,8 +29,6 @@ export const SLOW_TESTS: readonly string[] = [
   'src/checkers/analyze/{final-reads,jepsen-workloads,model-helpers,parallel-keys,run-forms}',
   'src/checkers/analyze/{start-worker,user-modules}',
   'src/checkers/elle/{corpus,edge-cases,garbage}',
-  'src/checkers/linearizability/frontier/{depth-first,tiers}',
-  'src/checkers/linearizability/self-check',
   'src/checkers/models/in-place',
   'src/checkers/online/{memory,online-checker}',
   'src/checkers/{check-columnar,corpus}',
