@@ -374,6 +374,13 @@ fd = os.open('${name}', os.O_CREAT | os.O_WRONLY); os.write(fd, b'data'); print(
     expect(['killed', 'released'].map(read)).toEqual(['', 'data']);
   });
 
+  test('does not count the update of a configuration file', async () => {
+    await setBreakpoint();
+    const script = `open('.hermes-config', 'w').write('a'); os.rename('.hermes-config', 'db.conf')`;
+    expect(await output(namespace.python(script))).toBe('');
+    expect(await setBreakpoint()).toEqual({});
+  });
+
   test('stops a program exactly before each of its steps', async () => {
     const program = (name: string): Child =>
       namespace.python(`

@@ -10,6 +10,10 @@ import type { Command } from '../driver.ts';
 
 /** This marker file exists once the set-up commands have succeeded. */
 const SETUP_MARKER = '.hermes-made';
+/** A configuration file is written under this name and then renamed, so that its write is no disk operation of the node. */
+export const PENDING_FILE = '.hermes-config';
+/** The programs that the command line uses, which a node's image must contain. */
+export const SHELL_TOOLS: readonly string[] = ['sh', 'cat', 'mkdir', 'mv', 'rm', 'touch'];
 
 /**
  * Reduces a program to one command line. A program without files and further commands is run without a shell, which a
@@ -45,7 +49,8 @@ export function toSingleCommand(program: Program, { dataDir }: NodeInfo): Comman
 /** An unchanged file is not written, because the node's disk may be full or failing. The dots preserve final newlines. */
 function update(name: string, text: string): string[] {
   const path = shellQuote(`./${name}`);
-  const write = `mkdir -p ${shellQuote(posix.dirname(`./${name}`))} && printf %s "$1" > ${path}`;
+  const directory = shellQuote(posix.dirname(`./${name}`));
+  const write = `printf %s "$1" > ${PENDING_FILE} && mkdir -p ${directory} && mv ${PENDING_FILE} ${path}`;
   return [
     `set -- ${shellQuote(text)}`,
     `{ [ "$(cat ${path} 2>/dev/null && echo .)" = "$1." ] || { ${write}; }; }`,

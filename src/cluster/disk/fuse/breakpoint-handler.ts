@@ -5,12 +5,13 @@
 import { constants } from 'node:os';
 import { matchesDiskOperation, type Breakpoint } from '../../../nemesis/disk-operations.ts';
 import type { Counters } from '../../../nemesis/fault-site.ts';
+import { PENDING_FILE } from '../../target/shell-program.ts';
 import type { FileSystem } from '../fs/file-system.ts';
 import type { Inode } from '../fs/inode.ts';
 import { isKilled, KILL_POLL_MS } from './failure-injector.ts';
 import type { Operations } from './operations.ts';
 import { type FuseRequest, OPCODE } from './protocol.ts';
-import { OperationNames } from './operation-names.ts';
+import { OperationNames, toPattern } from './operation-names.ts';
 
 /** The disk resumes after this long, so that a node is not blocked forever if the run that set the breakpoint has died. */
 const MAX_HOLD_MS = 20_000;
@@ -18,6 +19,7 @@ const MAX_HOLD_MS = 20_000;
 const KILL_DELAY_MS = 1000;
 /** A system that names its files after its keys would otherwise have an unbounded number of operations. */
 const MAX_STEPS = 500;
+const PENDING_PATTERN = toPattern(PENDING_FILE);
 
 interface ArmedBreakpoint extends Breakpoint {
   readonly armedAtMs: number;
@@ -100,7 +102,7 @@ export class BreakpointHandler {
 
   #count(request: FuseRequest): string | undefined {
     const operation = request.pid === this.#agentPid ? undefined : this.#names?.name(request);
-    if (operation === undefined) return undefined;
+    if (operation === undefined || operation.endsWith(` ${PENDING_PATTERN}`)) return undefined;
     if (this.#known.size < MAX_STEPS) this.#known.add(operation);
     if (this.#known.has(operation)) this.#counts[operation] = (this.#counts[operation] ?? 0) + 1;
     return operation;

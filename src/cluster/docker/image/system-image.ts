@@ -4,10 +4,11 @@
  * `apt-get`. A program that Debian does not package is copied from this machine with its shared libraries.
  */
 import { createHash } from 'node:crypto';
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { UserError } from '../../../base/user-error.ts';
 import type { NeededProgram } from '../../target/program.ts';
+import { SHELL_TOOLS } from '../../target/shell-program.ts';
 import type { Target } from '../../target.ts';
 import type { Build } from '../../runtime.ts';
 import { findProgram, installCommand, parseVersion } from '../../target/find-program.ts';
@@ -159,6 +160,7 @@ async function findLocalInstallation(
   }
   const programs = needs.flatMap((need) => findProgram(need) ?? []);
   if (programs.length < needs.length) return undefined;
+  programs.push(...SHELL_TOOLS.map((name) => `/bin/${name}`).filter((path) => existsSync(path)));
   const parts = programs.map((path) => `${path} ${statSync(path).mtimeMs}`);
   return { parts, files: () => withLibraries(programs) };
 }
