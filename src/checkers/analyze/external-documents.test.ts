@@ -174,6 +174,28 @@ describe('micro-operations with named fields', () => {
     expect(await checkText(text, { map: 'value=ops' })).toMatch(/^false/);
   });
 
+  test.each([
+    ['only one of them has', { table: 'b' }, { value: 1 }],
+    ['reports a failure', { ok: false }, { value: 1 }],
+    ['is a map', {}, { out: { v: 2 } }],
+  ])('decide no verdict, and advise no result, with a field that %s', async (_, write, read) => {
+    const steps = [
+      { f: 'w', value: 1 },
+      { f: 'w', value: 2, ...write },
+      { f: 'r', ...read },
+    ];
+    const found = await checkText(
+      rows(sequence(...steps.map((step) => ({ ops: [{ key: 'x', ...step }] })))),
+    );
+    expect(found).toMatch(/^unknown/);
+    expect(found).not.toContain('result=');
+  });
+
+  test('decide no verdict if a fourth element may be the value', async () => {
+    const text = edn('0 txn [[:w 1 2]]', '1 txn [[:r 1 nil]] -> [[:r 1 nil 2]]');
+    expect(await checkText(text)).toMatch(/^unknown\n.*fourth element/);
+  });
+
   test('decide no verdict until an unknown field is mapped', async () => {
     const text = json(
       [
