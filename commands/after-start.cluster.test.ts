@@ -87,17 +87,12 @@ test('a cluster unlocks its node after a restart, an exit and a reboot, and keep
   expect(listFilesWith(token, stateRoot()).filter((path) => !path.includes('data.db'))).toEqual([]);
 });
 
-// The final phases wait for the locked node until their timeouts.
-test(
-  'a failing hook does not excuse an outage, and its error is shown (nightly)',
-  { timeout: 400_000 },
-  async () => {
-    const flags = `${TARGET} --nemesis kill --time-limit 25 --max-outage 8`;
-    const results = await fuzz(flags, { LOSES_KEY: '1' });
-    expect(results.anomalies).toContainEqual(expect.objectContaining({ type: 'outage' }));
-    expect(JSON.stringify(results)).toContain('afterStart() failed: the key is lost');
-  },
-);
+test('a failing hook does not excuse an outage, and its error is shown (nightly)', async () => {
+  const flags = `${TARGET} --no-knobs --nemesis kill --time-limit 25 --max-outage 8`;
+  const results = await fuzz(flags, { LOSES_KEY_MS: '25000' });
+  expect(results.anomalies).toContainEqual(expect.objectContaining({ type: 'outage' }));
+  expect(JSON.stringify(results)).toContain('afterStart() failed: the key is lost');
+});
 
 test('a default run changes the configuration file when it restarts with the defaults (nightly)', async () => {
   const results = await fuzz(TARGET);

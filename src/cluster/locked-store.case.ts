@@ -51,7 +51,7 @@ export default {
       // The test needs the token to show that no other file has it.
       appendFileSync(process.env['TOKEN_FILE'] ?? '/dev/null', token);
       await clusterState.set(`${name}Token`, token);
-    } else if (process.env['LOSES_KEY'] !== undefined) throw new Error('the key is lost');
+    } else if (isKeyLost()) throw new Error('the key is lost');
     await send(node, '/unlock', signal);
   },
   // It succeeds on a locked node too, so that only the hook makes hermes wait.
@@ -67,6 +67,14 @@ export default {
     close: async () => {},
   }),
 } satisfies Target;
+
+let lostUntilMs: number | undefined;
+
+/** With `LOSES_KEY_MS`, the hook fails for this long after the first restart. */
+function isKeyLost(): boolean {
+  lostUntilMs ??= performance.now() + Number(process.env['LOSES_KEY_MS'] ?? 0);
+  return performance.now() < lostUntilMs;
+}
 
 async function send(
   node: NodeInfo,
