@@ -276,6 +276,16 @@ describe('examples', () => {
     expect(await checkText(table(...rows, 'a,read,y,,3,6', 'a,read,y,,4,5'))).toMatch(/^true/);
   });
 
+  test('a counter with many clients is decided, although its additions return nothing', async () => {
+    const r = random(1);
+    const run = generateRun(r, { object: 'counter', clients: 20, keys: 1, operations: 600 });
+    for (const op of run) Object.assign(op, { result: undefined });
+    const check = () => verdictOf({ ...LAYOUTS['by client'](run, MS), request: {} });
+    expect(await check()).toBe(true);
+    expect(injectStaleRead(r, run)).toBe(true);
+    expect(await check()).toBe(false);
+  });
+
   test('a long run on one stack stays valid', async () => {
     const r = random(1);
     const stack: number[] = [];

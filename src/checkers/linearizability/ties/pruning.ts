@@ -70,8 +70,29 @@ export function createPruning(
 ): Pruning | undefined {
   if (kind === 'queue' && initial === null) return pruneQueue(calls, progress);
   if (kind === 'stack' && initial === null) return pruneStack(calls, progress);
-  const isPlainRegister = kind === 'register' && !calls.some(({ invoke }) => invoke.f === 'add');
-  return isPlainRegister ? pruneRegister(calls, progress) : undefined;
+  if (kind !== 'register') return undefined;
+  const isCounter = calls.some(({ invoke }) => invoke.f === 'add');
+  return isCounter ? pruneCounter(calls, progress) : pruneRegister(calls, progress);
+}
+
+/** A counter that only grows must not pass a value that an operation has yet to observe. Decimals have a tolerance. */
+function pruneCounter(calls: readonly Call[], progress: Progress): Pruning | undefined {
+  const observed = new Map<number, number>();
+  for (const [row, call] of calls.entries()) {
+    const { invoke, end } = call;
+    const amount = invoke.f === 'read' ? 0 : invoke.f === 'add' ? invoke.value : undefined;
+    if (!Number.isSafeInteger(amount) || (amount as number) < 0) return undefined;
+    const value = invoke.f === 'read' ? end?.value : end?.result;
+    if (end?.type === 'ok' && Number.isSafeInteger(value))
+      observed.set(row, (value as number) - (amount as number));
+  }
+  const ascending = createList();
+  for (const [row] of [...observed].sort(([, a], [, b]) => a - b)) progress.append(ascending, row);
+  return {
+    isHopeless: (_row, _before, after) =>
+      Number.isSafeInteger(after) &&
+      (after as number) > (observed.get(progress.findPending(ascending)) ?? Infinity),
+  };
 }
 
 /** A value must not be replaced while an operation needs it before any remaining update can restore it. */
