@@ -64,6 +64,8 @@ export interface Consistency {
   readonly incomplete: readonly string[];
   /** For each model that is not proved because the history lacks times or clients, a clause that says which. */
   readonly missingOrders?: Readonly<Record<string, string>>;
+  /** Set for an invalid history without times, in which no violation of a real-time order can show. */
+  readonly untimed?: true;
   /** For each model that is not proved and has no rule of its own, the weaker models that were checked instead. */
   readonly checkedAs?: Readonly<Record<string, readonly string[]>>;
   /** The number of anomalies of each type, including those that no requested model forbids. */

@@ -6,6 +6,7 @@ const lines = (
   anomalies: readonly string[],
   requested: readonly string[],
   refuted: readonly string[],
+  more = {},
 ) =>
   modelLines({
     asked: requested,
@@ -13,6 +14,7 @@ const lines = (
     ...summarizeRefuted(anomalies),
     incomplete: [],
     found: Object.fromEntries(anomalies.map((name) => [name, 1])),
+    ...more,
   });
 
 test('lists the refuted models, the weakest ones, those implied, and those that remain', () => {
@@ -40,4 +42,13 @@ test('does not claim models that were not checked, and checks real time on reque
   expect(strict['not refuted']).toBe('strong-read-committed');
   expect(strict['not checked']).toContain('strong-session-serializable');
   expect(Object.fromEntries(lines([], ['serializable'], []))).toEqual({});
+});
+
+test('claims no real-time model for a history without times', () => {
+  const asked = ['strict-serializable'];
+  const output = Object.fromEntries(lines(['G2-item'], asked, asked, { untimed: true }));
+  expect(output['not refuted']).toBeUndefined();
+  expect(output['not checked']).toBe(
+    'update-serializable, strong-session-snapshot-isolation (use --expect)',
+  );
 });

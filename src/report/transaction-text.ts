@@ -3,9 +3,11 @@ import { plural } from '../base/format.ts';
 import { wrap } from '../base/wrap.ts';
 import type { RefutationCase } from '../checkers/elle/explain-refutation.ts';
 import {
+  MODEL_NAMES,
   canonicalName,
   explainUnproved,
   isDecidedByAnomalies,
+  requiredExtensions,
   strongestSatisfied,
 } from '../checkers/elle/models.ts';
 import type { ShownTxn } from '../checkers/elle/txn-text.ts';
@@ -80,9 +82,11 @@ export function modelLines(consistency: Consistency | undefined): Line[] {
  * Lists the requested and the strongest models that no anomaly violates. Once one model is refuted, no order of the
  * transactions is sought, so only the models that the anomalies alone decide have been checked.
  */
-function remainingLines({ asked, refuted, not, alsoNot }: Consistency): Line[] {
-  const requested = refuted.length > 0 ? asked.filter((name) => !refuted.includes(name)) : [];
-  const strongest = strongestSatisfied(new Set([...not, ...alsoNot]), asked).filter(
+function remainingLines({ asked, refuted, not, alsoNot, untimed }: Consistency): Line[] {
+  const needTimes = MODEL_NAMES.filter((name) => untimed && requiredExtensions([name]).realtime);
+  const omitted = [...refuted, ...needTimes];
+  const requested = refuted.length > 0 ? asked.filter((name) => !omitted.includes(name)) : [];
+  const strongest = strongestSatisfied(new Set([...not, ...alsoNot, ...needTimes]), asked).filter(
     (name) => !asked.some((each) => canonicalName(each) === name),
   );
   const names = [...requested, ...strongest];

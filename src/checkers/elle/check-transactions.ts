@@ -8,7 +8,7 @@ import type { History } from '../../history/event.ts';
 import { INFO, NIL, OK, type TxnKind, type Txns, WRITE } from '../../history/columnar/txns.ts';
 import { MalformedHistory } from '../calls.ts';
 import { unknownVerdict } from '../undecided.ts';
-import type { Anomaly, Verdict, VerdictBase } from '../verdict.ts';
+import type { Anomaly, Consistency, Verdict, VerdictBase } from '../verdict.ts';
 import { type TxnAnalysis, anomaliesAgainst, analyzeTxns } from './analyze.ts';
 import {
   DEFAULT_MODEL,
@@ -24,6 +24,7 @@ import { checkPredicates } from './check-predicates.ts';
 import { expandPredicates, hasPredicateReads } from './predicate-reads.ts';
 import { applyInitialValues } from './initial-values.ts';
 import { readableEvents } from './readable-events.ts';
+import { markUntimed } from './recorded-orders.ts';
 import { runTxnSelfCheck } from './self-check.ts';
 import { filterMicros } from './sub-history.ts';
 import { type ProofOptions, checkerBugVerdict, provePass } from './prove-pass.ts';
@@ -154,12 +155,12 @@ export function checkTxnColumns(recorded: Txns, request: TransactionsRequest = {
 function invalidVerdict(
   txns: Txns,
   anomalies: readonly Anomaly[],
-  base: VerdictBase,
+  base: VerdictBase & { readonly consistency: Consistency },
   keyAssumptions: readonly KeyAssumption[],
 ): Verdict {
   const problem = verifyAnomalies(txns, anomalies, keyAssumptions);
   return problem === undefined
-    ? { ...base, valid: false, anomalies }
+    ? { ...base, valid: false, anomalies, consistency: markUntimed(txns, base.consistency) }
     : checkerBugVerdict(base, `The evidence failed verification: ${problem}.`);
 }
 

@@ -9,7 +9,7 @@ import { type ModelDecision, ModelDecider } from './decide-model.ts';
 import { refutationAnomaly } from './explain-refutation.ts';
 import { LEVELS, STRICT } from './levels.ts';
 import { checkedAs, explainUnproved, implies, isListed, summarizeConsistency } from './models.ts';
-import { explainMissingOrder, recordedLevel } from './recorded-orders.ts';
+import { explainMissingOrder, markUntimed, recordedLevel } from './recorded-orders.ts';
 import { type Counterexample, refute, shrinkCounterexample } from './refutation.ts';
 import { runTxnSelfCheck } from './self-check.ts';
 import { verifyAnomalies } from './verify-anomaly.ts';
@@ -150,7 +150,7 @@ function refutedVerdict(
     counts,
     base.consistency?.keyAssumptions,
   );
-  return { ...base, valid: false, anomalies, consistency };
+  return { ...base, valid: false, anomalies, consistency: markUntimed(txns, consistency) };
 }
 
 function weakestViolation(

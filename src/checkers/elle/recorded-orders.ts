@@ -3,6 +3,7 @@
  * edges, so a commit order that it finds may contradict the order in which the transactions actually ran.
  */
 import type { Txns } from '../../history/columnar/txns.ts';
+import type { Consistency } from '../verdict.ts';
 import { LEVELS, type Level } from './levels.ts';
 import { implies, requiredExtensions } from './models.ts';
 
@@ -31,4 +32,9 @@ export function recordedLevel(txns: Txns, level: Level): Level | undefined {
       implies(level.model, model) &&
       explainMissingOrder(txns, model) === undefined,
   );
+}
+
+/** Records whether the history has times, so that the report of its anomalies claims nothing about real time. */
+export function markUntimed({ untimed }: Txns, consistency: Consistency): Consistency {
+  return untimed === true ? { ...consistency, untimed } : consistency;
 }
