@@ -78,7 +78,10 @@ describe('queue', () => {
     [[1, 'dequeue', 'nil', 'nil', 'fail', ':error :exhausted']],
     [[1, 'dequeue', 'nil', ':exhausted', 'fail']],
   ])('treats a dequeue that failed as empty as an observation (%#)', async (found) => {
-    const lost = edn(enqueue(5), enqueue(6), dequeue(5), found);
+    expect(await checkText(edn(enqueue(5), enqueue(6), dequeue(5), found))).toMatch(
+      /^false\nlost enqueue 6.*taken as a drain/,
+    );
+    const lost = edn(enqueue(5), dequeue(5), enqueue(6), found);
     expect(await checkText(lost)).toMatch(/^unknown\n.*final-reads=yes/);
     expect(await checkText(lost, FINAL)).toMatch(/^false\nlost enqueue 6/);
     expect(await checkText(lost, { model: 'queue' })).toMatch(/^false/);

@@ -8,7 +8,13 @@ import { isEmptyDequeue, mayBeUnacknowledged } from '../../history/conventions/e
 import { itemsOf } from '../../history/written.ts';
 import { type Call, isFailed, isIndeterminate, isOk } from '../calls.ts';
 import { hasFinalReads } from './final-reads.ts';
-import { type Staleness, inferLossRule } from './loss-rule.ts';
+import {
+  type LossRule,
+  type Observations,
+  type Staleness,
+  createRule,
+  inferLossRule,
+} from './loss-rule.ts';
 import type { Calls } from './property.ts';
 import { sweep } from '../sweep.ts';
 import { ValueIndex } from '../value-index.ts';
@@ -111,11 +117,8 @@ export class QueueTotals {
     const short = dequeues.findLast(isShort);
     if (short === undefined) return [...atDrain, shortfallAt(last, countExplained(last))];
     const observations = { updates: this.#select('enqueue'), reads: this.#select('dequeue') };
-    const { isFinal, ambiguous, confirmingReads, caveat } = inferLossRule(
-      history,
-      observations,
-      staleness,
-    );
+    const { isFinal, ambiguous, confirmingReads, caveat } =
+      this.#findDrainPhase(observations) ?? inferLossRule(history, observations, staleness);
     const proof = dequeues.findLast(
       (each, i) => isShort(each) && (isFinal(each) || dequeues.length - i >= confirmingReads),
     );
@@ -125,6 +128,17 @@ export class QueueTotals {
     const mayArrive = proof === undefined;
     const isAmbiguous = mayArrive && undecided !== undefined;
     return [...atDrain, { ...shortfall, mayArrive, isAmbiguous, caveat }];
+  }
+
+  /** A history without times cannot show a pause, but it can show a test that fills the queue and then drains it. */
+  #findDrainPhase({ updates, reads }: Observations): LossRule | undefined {
+    const [first, last] = [reads[0] as Call, reads.at(-1) as Call];
+    const isUndecided = this.#header['lastReadsFinal'] === undefined && last.invoke.time === 0;
+    const isFilled = updates.every(({ ret }) => ret < first.call);
+    if (!isUndecided || !isFilled || this.removed === 0 || this.measureLag() !== undefined)
+      return undefined;
+    const caveat = ' The dequeues began after the last enqueue, so they were taken as a drain.';
+    return createRule((read) => read === last, caveat);
   }
 
   #select(f: string): Call[] {
