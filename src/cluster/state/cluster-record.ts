@@ -74,7 +74,10 @@ export function writeRecord(dir: string, record: ClusterRecord): void {
 
 /** Returns the record of a stopped cluster, if there is one. Throws a `UserError` if it is damaged. */
 export function readStoppedRecord(clusterDir: string): Required<ClusterRecord> | undefined {
-  const dir = getStoppedDirectory(clusterDir);
+  return readRecord(getStoppedDirectory(clusterDir));
+}
+
+export function readRecord(dir: string): Required<ClusterRecord> | undefined {
   if (!hasRecord(dir)) return undefined;
   try {
     return JSON.parse(readFileSync(FILES.record(dir), 'utf8')) as Required<ClusterRecord>;
