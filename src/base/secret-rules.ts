@@ -22,7 +22,7 @@ const SECRET_NAME = new RegExp(`${SECRET_WORD}|${SECRET_ENDING}$`);
 const SECRET_FLAG = new RegExp(`^-[\\w.-]*${SECRET_ENDING}$`, 'i');
 const CREDENTIAL_FLAG = new RegExp(`^-[\\w.-]*${CREDENTIAL_ENDING}$`, 'i');
 /** The values of a switch, and the mechanisms in PostgreSQL's `--auth`, etcd's `--auth-token` and Java's `clientAuth`. */
-const AUTH_SETTING =
+export const AUTH_SETTING =
   /^(?:on|off|yes|no|[01]|(?:en|dis)abled|optional|required|need|want|basic|ldap|trust|reject|peer|ident|password|md5|scram-sha-256|simple|jwt(?:,.*)?)$/i;
 /** A flag such as `--no-auth` takes no value, so the next argument is not a credential. */
 const SWITCH_FLAG = /^--?(?:no|skip|disable|enable)[-_]/i;

@@ -4,6 +4,7 @@
  */
 import { hideOpaqueValues, listOpaqueValues } from './opaque-values.ts';
 import {
+  AUTH_SETTING,
   AUTHORIZATION,
   DIRECTIVE,
   ignoreColors,
@@ -91,6 +92,20 @@ export function redactFile(text: string): string {
       isSecretSetting(name, value) ? prefix + MASK : line,
   );
   return hideOpaqueValues(masked, '', () => MASK);
+}
+
+/** Remembers the named secrets and the private keys of a configuration file, which the server may repeat in its log. */
+export function rememberFileSecrets(text: string): void {
+  const learn = (secret: string): string => {
+    if (![ORDINARY_VALUE, PLACEHOLDER, AUTH_SETTING].some((pattern) => pattern.test(secret)))
+      rememberCredential('', secret, undefined);
+    return secret;
+  };
+  replaceAssignedSecrets(text, learn, LOGGED_NAME);
+  for (const [, , name = '', value = ''] of text.matchAll(DIRECTIVE))
+    if (isSecretSetting(name, value)) learn(value.trim().replace(/^(["'])(.*)\1;?$/, '$2'));
+  for (const [, , password = ''] of text.matchAll(URL_PASSWORD)) learn(password);
+  for (const [key] of text.matchAll(PRIVATE_KEY)) key.split(/\s+/).forEach(learn);
 }
 
 /** Exempts the opaque values and the users of URLs in this text from masking. */

@@ -2,6 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { statSync, utimesSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { redact } from '../../base/secrets.ts';
 import { testDirectory } from '../../history/directory.case.ts';
 import type { Target } from '../target.ts';
 import { configureTarget, listArguments } from './configure-target.ts';
@@ -82,5 +83,35 @@ test('a misspelled configFiles is rejected', () => {
   const target = { name: 'db', program: () => ({ command: 'db', args: [], configFile: {} }) };
   expect(() => buildNodeCommands(target as unknown as Target, {} as NodeInfo, [])).toThrow(
     'did you mean "configFiles"?',
+  );
+});
+
+function buildWithFiles(configFiles: object): void {
+  const target = { name: 'db', program: () => ({ command: 'db', args: [], configFiles }) };
+  buildNodeCommands(target as unknown as Target, { dataDir: '/data' } as NodeInfo, []);
+}
+
+test.each([
+  ['../shared.conf', '', "not a file in the node's data directory"],
+  ['conf/../../shared.conf', '', "not a file in the node's data directory"],
+  ['/etc/db.conf', '', "not a file in the node's data directory"],
+  ['', '', "not a file in the node's data directory"],
+  ['conf/', '', "not a file in the node's data directory"],
+  ['object.json', { port: 1 }, 'is not text'],
+  ['binary', 'a\0b', 'is not text'],
+  ['large', 'x'.repeat(140_000), 'exceed the limit'],
+])('the configuration file "%s" is rejected', (name, content, message) => {
+  expect(() => buildWithFiles({ [name]: content })).toThrow(message);
+});
+
+test('the secrets of a configuration file are masked wherever the server repeats them', () => {
+  buildWithFiles({
+    '..a.json': '{"admin_password":"Tr0ub4dor-a","password":"postgres"}',
+    '-b c.conf': 'requirepass "Tr0ub4dor-b"\npassword_encryption = scram-sha-256\n',
+    'c.yaml': 'peer: db://app:Tr0ub4dor-c@n2',
+    'd.pem': '-----BEGIN PRIVATE KEY-----\nMHcCAQEEIB7x\n-----END PRIVATE KEY-----\n',
+  });
+  expect(redact('Tr0ub4dor-a Tr0ub4dor-b Tr0ub4dor-c MHcCAQEEIB7x postgres scram-sha-256')).toBe(
+    '*** *** *** *** postgres scram-sha-256',
   );
 });

@@ -1,7 +1,8 @@
 /** Builds the commands for a node's first start and for its restarts. */
+import { posix } from 'node:path';
 import { validateMembers } from '../../base/modules/members.ts';
 import type { NodeName } from '../../base/operation.ts';
-import { redactCommandLine, redactFile } from '../../base/secrets.ts';
+import { redactCommandLine, redactFile, rememberFileSecrets } from '../../base/secrets.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
 import type { NodeInfo } from './node-info.ts';
@@ -9,6 +10,7 @@ import type { Target } from '../target.ts';
 import { exposeDataDirectory } from '../state/data-directory.ts';
 import type { NodeConfiguration } from '../system.ts';
 import type { Programs } from '../driver.ts';
+import type { Program } from './program.ts';
 import { toSingleCommand } from './shell-program.ts';
 
 /**
@@ -31,9 +33,8 @@ export function buildNodeCommands(
   const bootstrap = initialMembers.includes(info.name) && members === undefined;
   const start = { bootstrap, initialMembers, ...(members && { joining: { members } }) };
   const first = target.program(info, start);
-  const source = `program() of ${target.name}`;
-  const [misspelling] = validateMembers(first, { configFiles: 'object?' }, source, 'program');
-  if (misspelling !== undefined) throw new UserError(misspelling);
+  validateConfigFiles(first, `program() of ${target.name}`);
+  Object.values({ ...first.files, ...first.configFiles }).forEach(rememberFileSecrets);
   const node = first.notAsRoot === true ? withoutRoot(info) : info;
   return {
     first: toSingleCommand(node === info ? first : target.program(node, start), node),
@@ -41,11 +42,31 @@ export function buildNodeCommands(
   };
 }
 
+function validateConfigFiles(program: Program, source: string): void {
+  const [misspelling] = validateMembers(program, { configFiles: 'object?' }, source, 'program');
+  if (misspelling !== undefined) throw new UserError(misspelling);
+  for (const [name, text] of Object.entries(program.configFiles ?? {})) {
+    // A file elsewhere would be shared by the nodes, and would outlive the cluster.
+    if (/^(?:\/|\.\.?(?:\/|$))|\/$/.test(posix.normalize(name)))
+      throw new UserError(
+        `${source}: the configuration file "${name}" is not a file in the node's data directory.`,
+        'Give a relative path such as conf/server.json.',
+      );
+    if (typeof text !== 'string' || text.includes('\0'))
+      throw new UserError(
+        `${source}: the content of the configuration file "${name}" is not text.`,
+        'Give a string without null bytes, such as the result of JSON.stringify().',
+      );
+  }
+}
+
 /** Describes the first start of each node, without its set-up commands and with secrets masked. */
 export function describeServers(target: Target, infos: readonly NodeInfo[]): NodeConfiguration[] {
   const initialMembers = infos.map(({ name }) => name);
   return infos.flatMap((info) => {
-    const program = target.program?.(info, { bootstrap: true, initialMembers });
+    const start = { bootstrap: true, initialMembers };
+    const node = target.program?.(info, start).notAsRoot === true ? withoutRoot(info) : info;
+    const program = target.program?.(node, start);
     if (program === undefined) return [];
     // A secret would no longer be recognized once it has been quoted.
     const argv = redactCommandLine([program.command, ...program.args]);

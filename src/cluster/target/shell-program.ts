@@ -4,6 +4,7 @@
  */
 import { posix } from 'node:path';
 import { shellQuote } from '../../base/shell-quote.ts';
+import { UserError } from '../../base/user-error.ts';
 import type { NodeInfo } from './node-info.ts';
 import type { Program } from './program.ts';
 import type { Command } from '../driver.ts';
@@ -14,6 +15,8 @@ const SETUP_MARKER = '.hermes-made';
 export const PENDING_FILE = '.hermes-config';
 /** The programs that the command line uses, which a node's image must contain. */
 export const SHELL_TOOLS: readonly string[] = ['sh', 'cat', 'mkdir', 'mv', 'rm', 'touch'];
+/** Linux limits each argument of a program to 128 KiB. */
+const MAX_SCRIPT_BYTES = 128 * 1024 - 1;
 
 /**
  * Reduces a program to one command line. A program without files and further commands is run without a shell, which a
@@ -43,6 +46,11 @@ export function toSingleCommand(program: Program, { dataDir }: NodeInfo): Comman
     ...(beforeEach ?? []).map(quoteCommand),
     `{ ${background}exec ${quoteCommand(argv)}; }`,
   ].join(' && ');
+  if (Buffer.byteLength(script) > MAX_SCRIPT_BYTES)
+    throw new UserError(
+      `the files and arguments of ${program.command} exceed the limit of 128 KiB for each node.`,
+      'Store a large file in the project, and pass its path to the server.',
+    );
   return { ...baseCommand, command: 'sh', args: ['-c', script] };
 }
 
