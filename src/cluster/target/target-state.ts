@@ -1,4 +1,5 @@
 /** The values that a target stores for a cluster. The supervisor owns them, and each connection to it has a copy. */
+import { isOpaque } from '../../base/secret-rules.ts';
 import { rememberCredentials, rememberLikelySecrets } from '../../base/secrets.ts';
 
 /** Strings that all hooks and clients of a cluster share, also across processes. They last as long as the cluster. */
@@ -37,8 +38,13 @@ export class StateCopy implements TargetState {
 
   replace(entries: StateEntries): void {
     this.#values = new Map(entries);
-    const values = Object.fromEntries(entries);
-    rememberCredentials(values);
-    rememberLikelySecrets(values);
+    rememberCredentials(Object.fromEntries(entries));
+    for (const [name, value] of entries) {
+      // The rules for environment variables also recognize a name such as `unsealKey`.
+      const variable = name.replaceAll(/(?<=[a-z\d])(?=[A-Z])|\W/g, '_').toUpperCase();
+      rememberLikelySecrets({ [variable]: value });
+      // A part of a random value may look like a word, and would otherwise stay visible.
+      if (isOpaque(value)) rememberCredentials({ secret: value });
+    }
   }
 }
