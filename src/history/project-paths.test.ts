@@ -1,9 +1,23 @@
-import { cpSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { expect, test } from 'vitest';
+import { afterEach, expect, test, vi } from 'vitest';
 import { testDirectory } from './directory.case.ts';
 import { hideHome, resolvePaths, writeWithPaths } from './project-paths.ts';
+
+afterEach(() => void vi.restoreAllMocks());
+
+function workIn(dir: string): void {
+  vi.spyOn(process, 'cwd').mockReturnValue(dir);
+}
 
 function create(root: string, ...files: readonly string[]): void {
   for (const file of files) {
@@ -65,6 +79,52 @@ test('stores no home directory, and keeps every other string', async () => {
   expect(JSON.parse(readFileSync(file, 'utf8'))).toEqual({ bin: '<home>/bin/db', others });
   expect(read(join(root, 'a'))).toEqual(document);
 });
+
+test('text that looks like a stored path stays as it is', async () => {
+  const dir = testDirectory();
+  const document = { args: ['<project>/a', '--b=<home>/b', '<<project>/c', 'd <project>/d'] };
+  await writeWithPaths(join(dir, 'plan.json'), document);
+  expect(read(dir)).toEqual(document);
+});
+
+test('a project without a repository keeps its files, although others have the same names', async () => {
+  const root = testDirectory();
+  const project = join(root, 'a');
+  for (const dir of [root, project, join(project, 'sub')]) create(dir, 'db.ts', 'conf/db.conf');
+  create(project, 'sub/run/plan.json');
+  workIn(project);
+  await writeWithPaths(join(project, 'sub/run/plan.json'), describePaths(project));
+  workIn(root);
+  expect(read(join(project, 'sub/run'))).toEqual(describePaths(project));
+  create(root, '.git');
+  expect(read(join(project, 'sub/run'))).toEqual(describePaths(project));
+});
+
+test('a document from a store outside the project works there, and in any clone', async () => {
+  const root = await store();
+  create(root, 'store/run/plan.json', 'db.ts', 'conf/db.conf');
+  workIn(join(root, 'a/sub'));
+  await writeWithPaths(join(root, 'store/run/plan.json'), describePaths(join(root, 'a')));
+  cpSync(join(root, 'a'), join(root, 'b'), { recursive: true });
+  cpSync(join(root, 'store/run'), join(root, 'b/regression'), { recursive: true });
+  workIn(testDirectory());
+  expect(read(join(root, 'store/run'))).toEqual(describePaths(join(root, 'a')));
+  expect(read(join(root, 'b/regression'))).toEqual(describePaths(join(root, 'b')));
+});
+
+test.each([
+  ['link', 'a'],
+  ['a', 'link'],
+])(
+  'a symbolic link may lead to the project: the store in %s, the files in %s',
+  async (dir, files) => {
+    const root = await store();
+    symlinkSync('a', join(root, 'link'));
+    await writeWithPaths(join(root, dir, 'sub/run/plan.json'), describePaths(join(root, files)));
+    cpSync(join(root, 'a'), join(root, 'b'), { recursive: true });
+    expect(read(join(root, 'b/sub/run'))).toEqual(describePaths(join(root, 'b')));
+  },
+);
 
 test('the absolute paths of earlier releases stay, even beside a file with that name', async () => {
   const root = await store();
