@@ -19,4 +19,8 @@ test('a run with a workload file is replayed after its project has moved', async
   const { stdout } = await start(['replay', run, '--store', join(root, 'replays')]).ended;
   expect(stdout).toContain('✔ identical to');
   expect(stdout).toContain(`using ${join(after, 'mine.mjs')}\n`);
+
+  writeFileSync(join(after, 'mine.mjs'), 'export default {};');
+  const { stderr } = await start(['replay', run, '--store', join(root, 'replays')]).ended;
+  expect(stderr).toContain('mine.mjs, which differs from the recorded file');
 });

@@ -24,9 +24,10 @@ export async function replayPlan(
   using signals = listenToSignals(() => note('stopping: checking the history so far'));
   const view = options.silent ? undefined : plainView(note);
   const runOptions = toRunOptions(options, signals);
+  const request = { run, store, system: target, yes, note: options.silent ? undefined : note };
   const replaying: Promise<ReplayResult | ScenarioResult> =
     scenario === undefined
-      ? replayRun({ run, store, system: target, yes }, runOptions, view ?? {})
+      ? replayRun(request, runOptions, view ?? {})
       : replayScenario(run as string, scenario, options, runOptions, view ?? {});
   const replayed = await replaying.finally(() => view?.close());
   print(formatRun(replayed.result, options));

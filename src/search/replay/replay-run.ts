@@ -20,6 +20,8 @@ export interface ReplayRequest {
   readonly system: string | undefined;
   /** Confirms that faults may be injected into running pods. */
   readonly yes?: boolean | undefined;
+  /** Receives the files and builds that the replay uses before it starts, because one of them may keep it from finishing. */
+  readonly note?: ((line: string) => void) | undefined;
 }
 
 export interface ReplayResult {
@@ -47,6 +49,7 @@ export async function replayRun(
   const { directory, plan: stored, results } = await readRunToRepeat(request.run, request.store);
   requireReplayable(stored, request.system);
   const { plan, notes } = await locateFiles(stored, request.system);
+  for (const line of notes) request.note?.(line);
   const setup = await restoreSetup(plan, request.system, request.yes);
   const { store } = request;
   // The replay becomes the latest run, which `hermes diagram` draws by default.
