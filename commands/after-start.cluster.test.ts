@@ -87,6 +87,12 @@ test('a cluster unlocks its node after a restart, an exit and a reboot, and keep
   expect(listFilesWith(token, stateRoot()).filter((path) => !path.includes('data.db'))).toEqual([]);
 });
 
+test('an uncaught error of a hook is named as the reason for an unknown verdict', async () => {
+  const results = await fuzz(`${TARGET} --nemesis kill --time-limit 3`, { OMITS_AWAIT: '1' });
+  expect(results.valid).toBe('unknown');
+  expect(results.why).toContain('exited on an uncaught error (cannot renew ***');
+});
+
 test('a failing hook does not excuse an outage, and its error is shown (nightly)', async () => {
   const flags = `${TARGET} --no-knobs --nemesis kill --time-limit 25 --max-outage 8`;
   const results = await fuzz(flags, { LOSES_KEY_MS: '25000' });

@@ -93,6 +93,8 @@ export class ClusterSystem implements System {
   #clientTimeoutMs: number | undefined;
   /** Whether the supervisor exited unexpectedly. If so, any process may now be listening on the nodes' addresses. */
   #supervisorExited = false;
+  /** The supervisor's own report of why it exits. */
+  #exitReport: SystemEvent | undefined;
 
   constructor(options: ClusterSystemOptions) {
     // Nodes that hermes did not start have no supervisor.
@@ -279,12 +281,12 @@ export class ClusterSystem implements System {
     this.#supervisorExited = true;
     for (const session of this.#sessions) session.retire();
     const { client, own } = this.#options;
-    const report = (status: string): void =>
-      this.#emit({
-        type: 'gone',
-        text: `the cluster's supervisor exited${status}`,
-        log: readLogTail(client.name),
-      });
+    const report = (status: string): void => {
+      const text = `the cluster's supervisor exited${status}`;
+      this.#emit(this.#exitReport ?? { type: 'gone', text, log: readLogTail(client.name) });
+      // No node can become ready any more.
+      this.#stopping.abort();
+    };
     if (own === undefined) report('');
     else void own.gone.then(report);
   }
@@ -413,6 +415,10 @@ export class ClusterSystem implements System {
   };
 
   #receive(event: SystemEvent | ProcessEvent): void {
+    if (event.type === 'gone') {
+      this.#exitReport = event;
+      return;
+    }
     if (event.type !== 'process') return this.#emit(event);
     const node = this.infos.find(({ name }) => name === event.node);
     // If several runs share a cluster, the one that started it polls for all.

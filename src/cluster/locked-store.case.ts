@@ -52,6 +52,8 @@ export default {
       appendFileSync(process.env['TOKEN_FILE'] ?? '/dev/null', token);
       await clusterState.set(`${name}Token`, token);
     } else if (isKeyLost()) throw new Error('the key is lost');
+    else if (process.env['OMITS_AWAIT'] !== undefined)
+      void Promise.reject(new Error(`cannot renew ${clusterState.get(`${name}Token`)}`));
     await send(node, '/unlock', signal);
   },
   // It succeeds on a locked node too, so that only the hook makes hermes wait.

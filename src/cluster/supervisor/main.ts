@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { extname } from 'node:path';
 import { createInterface } from 'node:readline';
-import { addCredential, importSecrets } from '../../base/secrets.ts';
+import { addCredential, importSecrets, redactLog } from '../../base/secrets.ts';
 import { redactLogs } from '../../history/log-files.ts';
 import type { CreateDriver } from '../driver.ts';
 import { claimStopped } from '../state/cluster-record.ts';
@@ -60,7 +60,8 @@ async function main(config: SupervisorConfig): Promise<void> {
     );
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, exitWith(0));
   process.on('uncaughtException', (error) => {
-    process.stderr.write(`${error.stack ?? error.message}\n`);
+    process.stderr.write(`${redactLog(error.stack ?? error.message)}\n`);
+    supervisor.reportUncaught(error);
     exitWith(1)();
   });
   void closed.then(() => {

@@ -12,6 +12,9 @@ import { FaultEngine } from '../../nemesis/engine.ts';
 import type { FaultSite } from '../../nemesis/fault-site.ts';
 import { requireDisks } from '../../nemesis/node-disks.ts';
 import { toPromise } from '../../nemesis/work.ts';
+import { describeError } from '../../base/client-error.ts';
+import { locateException } from '../../base/modules/user-exception.ts';
+import { redactLog } from '../../base/secrets.ts';
 import type { NodeInfo } from '../target/node-info.ts';
 import type { SystemEvent } from '../system.ts';
 import type { Target } from '../target.ts';
@@ -127,6 +130,18 @@ export class Supervisor {
       void this.stop().then(() => process.exit(1));
     } else if (event.type === 'network') void this.#changeNetwork(event);
     else if (event.type !== 'state') this.#emit(event);
+  }
+
+  /** Tells the runs why the supervisor is about to exit, because its log is removed with the cluster. */
+  reportUncaught(error: unknown): void {
+    const place = locateException(error);
+    const cause = `${redactLog(describeError(error))}${place === undefined ? '' : `, at ${place}`}`;
+    this.#emit({
+      type: 'gone',
+      text: `the cluster's supervisor exited on an uncaught error (${cause})`,
+      log: [],
+      hint: "The supervisor runs the target's hooks, so check that they await every promise.",
+    });
   }
 
   /** Every start passes through here, because the driver also reports those that hermes did not ask for. */
