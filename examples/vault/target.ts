@@ -72,7 +72,12 @@ export default {
     while ((await countVoters(first, signal)) < nodes.length) await sleep(200);
   },
 
-  leader: (nodes) => Promise.any(nodes.map(requireLeader)).catch(() => undefined),
+  /** A deposed leader may still claim its role, so two claims name no leader. */
+  async leader(nodes) {
+    const claims = await Promise.all(nodes.map(claimsToLead));
+    const leaders = nodes.filter((_, i) => claims[i]);
+    return leaders.length === 1 ? leaders[0]?.name : undefined;
+  },
 
   async connect(node) {
     return { invoke: (op, signal) => invoke(node, op, signal), close: async () => {} };
@@ -105,8 +110,9 @@ async function countVoters(node: NodeInfo, signal: AbortSignal): Promise<number>
 }
 
 /** A paused node never responds, so the request needs a timeout. */
-async function requireLeader(node: NodeInfo): Promise<string> {
-  const { is_self } = await call(node, 'GET', 'sys/leader', undefined, AbortSignal.timeout(500));
-  if (!is_self) throw new Error(`${node.name} is not the leader`);
-  return node.name;
+function claimsToLead(node: NodeInfo): Promise<boolean> {
+  return call(node, 'GET', 'sys/leader', undefined, AbortSignal.timeout(1_000)).then(
+    ({ is_self }) => is_self,
+    () => false,
+  );
 }

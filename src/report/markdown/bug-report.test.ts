@@ -91,9 +91,16 @@ test('names the leader at the time of the anomaly', () => {
   }));
   const report = formatKills({ polledLeaders });
   expect(report).toContain(
-    'n2 was the leader since 20000.000 ms, and had replaced n1, on which the anomaly occurred',
+    'n2 was reported as the leader since 20000.000 ms, and had replaced n1, on which the anomaly occurred',
   );
   expect(report).not.toContain('n3 is reported');
+});
+
+test('does not say that a deposed leader replaced its successor', () => {
+  const polledLeaders = ['n1', 'n2', 'n1'].map((node, i) => ({ node, sinceMs: i * 10_000 }));
+  expect(formatKills({ polledLeaders })).toContain(
+    'n1, on which it occurred, was reported as the leader again since 20000.000 ms, although n2 had replaced it by 10000.000 ms',
+  );
 });
 
 test('has the log from before the fault until the anomaly, within the size of an issue', () => {

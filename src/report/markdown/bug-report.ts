@@ -176,7 +176,7 @@ function describeChronology({ leader, lines }: Chronology): string[] {
     '## Faults and leaders before the anomaly',
     leader === undefined
       ? 'No leader was recorded before the anomaly.'
-      : `When the anomaly was observed, ${span(leader)}. hermes may learn of an election a second or more after it.`,
+      : `When the anomaly was observed, ${span(leader)}. hermes may learn of an election several seconds after it.`,
     block(lines),
   ];
 }

@@ -112,8 +112,11 @@ function describeLeader(
   const last = terms.at(-1);
   if (last === undefined) return undefined;
   const previous = terms.findLast(({ node }) => node !== last.node);
+  // A deposed leader that resumes after a pause may still claim its role.
+  if (previous !== undefined && last.node === culprit && terms.at(-3)?.node === culprit)
+    return `${culprit}, on which it occurred, was reported as the leader again since ${formatMs(last.timeNs)} ms, although ${previous.node} had replaced it by ${formatMs(previous.timeNs)} ms`;
   const isDeposed = previous !== undefined && previous.node === culprit;
   const change =
     previous && (isDeposed || last.timeNs > fromNs) ? `, and had replaced ${previous.node}` : '';
-  return `${last.node} was the leader since ${formatMs(last.timeNs)} ms${change}${isDeposed ? ', on which the anomaly occurred' : ''}`;
+  return `${last.node} was reported as the leader since ${formatMs(last.timeNs)} ms${change}${isDeposed ? ', on which the anomaly occurred' : ''}`;
 }
