@@ -63,7 +63,7 @@ function markLoadEnd({ series: { loadEndNs, endNs }, x, top, bottom }: Frame): s
   const at = roundTime(x(loadEndNs));
   return [
     `<line class="axis" x1="${at}" y1="${top}" x2="${at}" y2="${bottom + 4}"/>`,
-    `<text class="epoch" x="${at - 4}" y="${top + 11}" text-anchor="end">end of the load</text>`,
+    `<text class="epoch" x="${at}" dx="-4" y="${top + 11}" text-anchor="end">end of the load</text>`,
   ];
 }
 

@@ -2,7 +2,7 @@
  * The Watch view, which plays a small cluster that the user can inject faults into. Playback stops when a client
  * observes a violation.
  */
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
 import { UserError } from '../../../base/user-error.ts';
 import { formatScene, parseScene, type Scene } from '../../../kv/scene/scene.ts';
 import { packScene } from '../../../kv/scene/scene-link.ts';
@@ -80,7 +80,8 @@ function parseFragment(text: string): { scene: Scene; problem?: string } {
 
 /** Binds the keys: space plays or pauses, the arrows step, and plus and minus change the speed. */
 function useKeys(play: ReturnType<typeof usePlayback>): void {
-  useEffect(() => {
+  // An ordinary effect runs only after painting, so a key that is pressed earlier would repeat the previous step.
+  useLayoutEffect(() => {
     const press = (event: KeyboardEvent): void => {
       const { target, key } = event;
       if (event.ctrlKey || event.metaKey || event.altKey) return;
