@@ -83,8 +83,10 @@ test('a cluster unlocks its node after a restart, an exit and a reboot, and keep
   expect(await fuzz('--cluster default --nemesis none --ops 100')).toMatchObject({ valid: true });
   expect(listFilesWith(token, store)).toEqual([]);
   await hermes('cluster down');
-  // The server's own database is saved.
-  expect(listFilesWith(token, stateRoot()).filter((path) => !path.includes('data.db'))).toEqual([]);
+  // The server's own database is saved, and so is the state that it needs.
+  expect(listFilesWith(token, stateRoot()).filter((path) => !path.includes('data.db'))).toEqual([
+    expect.stringMatching(/\/\.saved\/[^/]+\/cluster-state\.json$/),
+  ]);
 });
 
 test('an uncaught error of a hook is named as the reason for an unknown verdict', async () => {
