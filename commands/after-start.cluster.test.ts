@@ -66,6 +66,7 @@ test('a cluster unlocks its node after a restart, an exit and a reboot, and keep
     );
   expect(statSync(FILES.record(clusterDir('default'))).mode & 0o777).toBe(0o600);
 
+  expect(await hermes('cluster logs n1')).toContain('initialized with ***');
   await hermes('cluster kill n1');
   await hermes('cluster restart n1');
   expect(await request('/1')).toBe(200);

@@ -1,6 +1,7 @@
 /** Implements `hermes cluster logs`. */
 import { open } from 'node:fs/promises';
 import type { NodeName } from '../../base/operation.ts';
+import { redactLog } from '../../base/secrets.ts';
 import { parseNodeNames } from '../../cluster/supervisor/faults.ts';
 import { withSupervisor } from '../../cluster/supervisor/with-supervisor.ts';
 
@@ -29,7 +30,9 @@ export async function tailLogs(
       const file = `${logDir}/${name}.log`;
       const { text, bytes } = await readFrom(file, -TAIL_BYTES);
       const lines = text.split('\n').filter((line) => line !== '');
-      return { node: name, file, lines: count === 0 ? [] : lines.slice(-count), bytes };
+      // A server may have logged a token before the target stored it in the cluster's state.
+      const last = count === 0 ? [] : lines.slice(-count).map(redactLog);
+      return { node: name, file, lines: last, bytes };
     }),
   );
 }
