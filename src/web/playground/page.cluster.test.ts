@@ -110,6 +110,12 @@ test('checks a history that is pasted into the report of another', async () => {
   expect(await readVerdict()).toBe('invalid');
 });
 
+test('a damaged recording gets the result of hermes check', async () => {
+  await page.reload();
+  const buffer = Buffer.from('{"at":1,"type":"send","id":1,damaged\n');
+  expect(await checkInPage('messages.jsonl', buffer)).toContain('contains no operations');
+});
+
 test('choosing a bug shows its violation, and the URL follows every choice', async () => {
   await page.goto(`file://${root}dist/page.html`);
   const rules = page.getByLabel('Rules');

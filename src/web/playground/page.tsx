@@ -14,7 +14,9 @@ export function Page() {
   const check = useCheck();
   const [story, setStory] = useState<Scene | undefined>(readEmbeddedRecording);
   const handleFile = (file: DroppedFile): void => {
-    void loadRecording(file).then((scene) => {
+    // The check explains what is wrong with a damaged recording, in place of the previous file's verdict.
+    const loading = loadRecording(file).catch(() => undefined);
+    void loading.then((scene) => {
       setStory(scene);
       if (scene === undefined) check.begin(file);
       location.hash = scene === undefined ? 'check' : '';
