@@ -222,7 +222,7 @@ function isSameEvidence(anomaly: Anomaly, other: Anomaly | undefined): boolean {
   return anomaly.key === other?.key && observedNs === other?.detail?.['observedNs'];
 }
 
-/** Names the leading anomaly and counts the others. Every report of a run introduces its failure with this. */
+/** Names the leading anomaly and counts the others. Pages, lists and JUnit files introduce a failure with this. */
 export function summarizeAnomalies(anomalies: readonly Anomaly[]): string {
   // The differences from serial runs follow the other anomalies in the evidence.
   const first = anomalies.find(({ type }) => type !== NOT_ATOMIC) ?? anomalies[0];

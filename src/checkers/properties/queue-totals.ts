@@ -132,7 +132,8 @@ export class QueueTotals {
 
   /** A history without times cannot show a pause, but it can show a test that fills the queue and then drains it. */
   #findDrainPhase({ updates, reads }: Observations): LossRule | undefined {
-    const [first, last] = [reads[0] as Call, reads.at(-1) as Call];
+    const first = reads[0] as Call;
+    const last = reads.at(-1) as Call;
     const isUndecided = this.#header['lastReadsFinal'] === undefined && last.invoke.time === 0;
     const isFilled = updates.every(({ ret }) => ret < first.call);
     if (!isUndecided || !isFilled || this.removed === 0 || this.measureLag() !== undefined)

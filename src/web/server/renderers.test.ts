@@ -57,7 +57,8 @@ test('all five show the same leading anomaly, count and fault intervals', async 
   const [, leading] = /invalid +(.*)/.exec(terminal) ?? [];
   for (const text of [terminal, markdown]) expect(text).toContain(` ${length - 2} more anomalies`);
   expect(/invalid +(.*)/.exec(markdown)?.[1]).toBe(leading);
-  for (const text of [report, markdown, junit, served, await get('/'), await get(path)])
+  expect(markdown.split('\n', 1)[0]).toContain(results.anomalies[0]?.form);
+  for (const text of [report, junit, served, await get('/'), await get(path)])
     expect(text).toContain(`${leading}, and ${length - 1} more anomalies`);
 
   const recorded = listFaultIntervals(history.nemesis).map(

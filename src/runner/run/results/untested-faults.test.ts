@@ -17,7 +17,7 @@ function list(
   shapes: readonly string[],
   more: Partial<Plan> = {},
   target: Partial<Target> = {},
-  { record = {}, runtime = 'netns' } = {},
+  { record = {}, runtime = 'netns', subject = {} } = {},
 ) {
   const faults = shapes.map((text) => {
     const [kind, shape] = text.split(':');
@@ -33,7 +33,7 @@ function list(
     runtime,
     capabilities: { partition: true, member: runtime === 'netns' && 'members' in target },
     modes: target.modes ?? [],
-    subject: { target },
+    subject: { target, ...subject },
   };
   const plan = { ...planWithHandovers(listHandovers(1)), ...more };
   return listUntestedFaults(
@@ -118,8 +118,8 @@ test('a server setting is listed unless the seed or the user has set it', () => 
 
 test('many server settings are counted, without the options that the plan sets', () => {
   const values = ['a', 'b', 'c', 'd', 'e'].map((name) => [name, [{ options: [`${name}=1`] }]]);
-  const knobs = () => Object.fromEntries(values);
-  expect(list(DELAYED, { options: { a: 1 } }, { knobs })).toEqual([
+  const subject = { knobs: Object.fromEntries(values) };
+  expect(list(DELAYED, { options: { a: 1 } }, {}, { subject })).toEqual([
     '4 other server settings (try hermes hunt)',
   ]);
 });
