@@ -4,6 +4,7 @@ import type { EventPicker } from '../../columnar/event-picker.ts';
 import type { EventReader } from '../../columnar/event-reader.ts';
 import { JsonlReader } from '../../columnar/jsonl-reader.ts';
 import type { TxnBuilder } from '../../columnar/txn-builder.ts';
+import { parseRecord } from '../../formats/json-record.ts';
 import type { Independent } from '../../independent.ts';
 import type { TimeoutPolicy } from '../../timed-out.ts';
 import { CsvEvents } from '../readers/csv-events.ts';
@@ -46,7 +47,9 @@ export function createColumnarImport(
   // The templates of the columnar readers copy keys and values without translating them.
   if ([...createValueMap(map ?? {}).keys()].some((field) => field !== 'f')) return undefined;
   const start = prefix.slice(0, 4096);
-  if (hasFence(start) || readPreamble(start).length > 0) return undefined;
+  // After a hermes header, the fields are fixed, so no text can state an initial value.
+  const hasHeader = parseRecord(prefix.split('\n', 1).join())?.['hermes'] === 1;
+  if (!hasHeader && (hasFence(start) || readPreamble(start).length > 0)) return undefined;
   const format = detectFileFormat(path, start, map);
   const builder = new ColumnBuilder({ external: format !== 'jsonl', independent, timedOut });
   const hasCustomFieldNames = format === 'json' && (map !== undefined || !isNativeJson(prefix));
