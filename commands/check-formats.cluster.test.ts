@@ -145,14 +145,14 @@ test.each(Object.keys(FORMATS).map((name, i) => [name, i] as const))('%s', (_, i
 test('the flags that the messages offer for uninterpreted fields add up to the verdict', async () => {
   const calls = [
     { op: 'write', value: 1 },
-    { op: 'cas', from: 1, to: 2 },
+    { op: 'cas', from: 1, onto: 2 },
     { op: 'read', observed: 2 },
   ];
   const save = file('h.jsonl', () =>
     rows(calls.map((call, i) => ({ client: 0, ...call, start: 10 * i + 1, end: 10 * i + 5 }))),
   );
   const args = ['check', '--json', save(0)];
-  for (const flag of ['new=to', 'result=observed']) {
+  for (const flag of ['new=onto', 'result=observed']) {
     const { code, stdout } = await start(args).ended;
     expect([code, stdout]).toEqual([2, expect.stringContaining(`--map ${flag}`)]);
     args.push('--map', flag);

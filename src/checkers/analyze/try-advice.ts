@@ -4,7 +4,10 @@ import type { CheckJob, CheckResult } from './check-types.ts';
 import { prepareHistory } from './prepare-history.ts';
 import { formatRoles, Reading } from './reading.ts';
 
-/** A role works if the file can then be read, and neither the field nor a further one is left uninterpreted. */
+/**
+ * A role works if the file can then be read and the field is interpreted. A role that leaves a further field
+ * uninterpreted may have displaced it, or only have revealed it, so it is the last choice.
+ */
 export async function tryAdvice(
   result: CheckResult,
   job: CheckJob,
@@ -15,18 +18,24 @@ export async function tryAdvice(
   const [name, roles] =
     [...advice].find((each) => verdict.why.includes(formatRoles(...each))) ?? [];
   if (name === undefined || roles === undefined) return result;
-  const works = async (role: string): Promise<boolean> => {
+  const listUninterpreted = async (role: string): Promise<string[]> => {
     const reading = new Reading(job.assumptions);
     try {
       await prepareHistory({ ...job, map: { ...job.map, [role]: name } }, reading);
     } catch (error) {
-      if (error instanceof UserError) return false;
+      if (error instanceof UserError) return [name];
       throw error;
     }
-    return reading.advice.keys().every((other) => other !== name && advice.has(other));
+    return [...reading.advice.keys()];
   };
-  const remaining = [...roles];
-  while (remaining[0] !== undefined && !(await works(remaining[0]))) remaining.shift();
+  let remaining: readonly string[] = [];
+  for (const [i, role] of roles.entries()) {
+    const fields = await listUninterpreted(role);
+    if (fields.includes(name)) continue;
+    const isComplete = fields.every((field) => advice.has(field));
+    if (isComplete || remaining.length === 0) remaining = roles.slice(i);
+    if (isComplete) break;
+  }
   const why = verdict.why.replace(formatRoles(name, roles), () => formatRoles(name, remaining));
   return { ...result, verdict: { ...verdict, why } };
 }
