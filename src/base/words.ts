@@ -263,7 +263,7 @@ The HTTP client in the actions of a test file. Its methods get, post, put, patch
 const { headers, body } = await http.request('GET', '/pages/' + key)
 await http.put('/pages/' + key, body, { 'If-Match': headers.etag })
 
-hunt, hunts
+hunts
 A search for bugs within a time budget, which varies the workload, the server settings and the faults. It groups the failures by signature, and reduces them to recipes.
 hermes hunt --target etcd --for 10m
 
