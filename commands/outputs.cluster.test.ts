@@ -64,7 +64,8 @@ const OTHER_FLAGS =
   older-than op-timeout-ms option panic-pattern password password-file path peer-listen peers
   pipeline profile protocol rate reads regions request-file rmws runtime secret-file seed seeds
   selector set setup shard spare ssh-private-key store suite-timeout target template test time
-  time-scale tls-key upgrade-to username value-size warm-up workload writes ycsb`.split(/\s+/);
+  time-scale tls-key total-amount upgrade-to username value-size warm-up workload writes
+  ycsb`.split(/\s+/);
 const OTHER_ARGUMENTS = `history kind node run shell test word
   agent-image:name findings:name merge:file runs:add:file`.split(/\s+/);
 

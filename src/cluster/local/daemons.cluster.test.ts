@@ -48,6 +48,8 @@ test.runIf(hasNetns)('netns: a port that another process takes stops only its no
   const event = new Promise((resolve) => system.onEvent(resolve));
   await inject(system, { id: 1, kind: 'kill', nodes: ['n1'], healing: { awaitsRestart: false } });
   const other = (await tryListen(node.port)) as Server;
+  // The run polls a restarted node, and an open connection would keep this server from closing.
+  other.on('connection', (socket) => socket.destroy());
   await undo(system, 1);
   expect(await event).toMatchObject({ type: 'exit', log: [expect.stringContaining('EADDRINUSE')] });
   await releasePorts([other]);

@@ -23,10 +23,9 @@ test('--time-scale reaches a new cluster and the runs that share it', async () =
     onTestFinished(async () => {
       await system.stop();
     });
-    const at = vi.spyOn(system, 'at');
+    using timeout = vi.spyOn(AbortSignal, 'timeout');
     const { id } = await inject(system, { id: i + 1, kind: 'kill', nodes: ['n1'] });
     expect(await undo(system, id)).toMatchObject({ bitten: true });
-    const [[restartDeadlineNs] = []] = at.mock.calls;
-    expect(restartDeadlineNs).toBeGreaterThan(3000e9);
+    expect(Math.max(...timeout.mock.calls.flat())).toBeGreaterThanOrEqual(3_000_000);
   }
 });
