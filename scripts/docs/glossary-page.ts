@@ -16,7 +16,7 @@ export const DEFINED_ELSEWHERE: Readonly<Record<string, string>> = {
     'ACK, coordinator, epoch, incarnation, INV, invariant, lease, purge, RMW, serving, timestamp, VAL, view',
   '[History formats](histories.md)':
     'add, append, cas, fail, getset, history, indeterminate, ok, process',
-  '[Hunting for bugs](../guides/hunt.md)': 'hunt, round, signature, suspect, wasted',
+  '[Hunting for bugs](../guides/hunt.md)': 'round, signature, suspect, wasted',
   '[Recipes](../guides/recipes.md)': 'inconclusive, recipe',
   '[How hermes searches](../internals/search.md)': 'trial',
   '[Injectable bugs](../store/bugs.md)': 'bug',

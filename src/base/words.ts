@@ -263,10 +263,6 @@ The HTTP client in the actions of a test file. Its methods get, post, put, patch
 const { headers, body } = await http.request('GET', '/pages/' + key)
 await http.put('/pages/' + key, body, { 'If-Match': headers.etag })
 
-hunts
-A search for bugs within a time budget, which varies the workload, the server settings and the faults. It groups the failures by signature, and reduces them to recipes.
-hermes hunt --target etcd --for 10m
-
 incarnation
 A number that increases each time a node starts. A node's identity consists of its ID and its incarnation, so peers can drop messages from before a restart. This keeps a restarted replica, which has lost its memory, from being treated as an up-to-date member.
 n2 is (2, 1) before a restart and (2, 1732175000000) after it
