@@ -57,3 +57,10 @@ function describeType(value: object): string {
 export function isObject(x: unknown): x is Record<string, unknown> {
   return typeof x === 'object' && x !== null && !Array.isArray(x);
 }
+
+/** Returns a copy of a JSON document in which every string value is changed. */
+export function mapStrings<T>(document: T, change: (text: string) => string): T {
+  return JSON.parse(JSON.stringify(document), (_, value: unknown) =>
+    typeof value === 'string' ? change(value) : value,
+  ) as T;
+}

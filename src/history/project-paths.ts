@@ -5,6 +5,7 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path';
+import { mapStrings } from '../base/json.ts';
 import { writeAtomically } from './write-atomically.ts';
 
 const PROJECT = '<project>';
@@ -145,10 +146,4 @@ export function hideHome(text: string): string {
   const home = homedir();
   if (home === dirname(home)) return text;
   return text.replaceAll(new RegExp(String.raw`(?<![\w.~-])${RegExp.escape(home)}(?=/)`, 'g'), '~');
-}
-
-function mapStrings<T>(document: T, change: (text: string) => string): T {
-  return JSON.parse(JSON.stringify(document), (_, value: unknown) =>
-    typeof value === 'string' ? change(value) : value,
-  ) as T;
 }

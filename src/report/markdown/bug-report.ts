@@ -1,6 +1,7 @@
 /** Renders a failed run, and its recipe if it has one, as a bug report in Markdown. */
 import { basename, resolve } from 'node:path';
 import { joinList, plural } from '../../base/format.ts';
+import { mapStrings } from '../../base/json.ts';
 import { escapeBidi, printable } from '../../base/printable.ts';
 import { redact, redactCommand, redactReport } from '../../base/secrets.ts';
 import { shellQuote } from '../../base/shell-quote.ts';
@@ -95,9 +96,7 @@ function withoutTraceData(comparison: Comparison): Comparison {
 
 /** A secret would no longer be recognized once it has been wrapped. */
 function maskStrings<T>(document: T): T {
-  return JSON.parse(JSON.stringify(document), (_, value: unknown) =>
-    typeof value === 'string' ? redactReport(redact(value)) : value,
-  ) as T;
+  return mapStrings(document, (text) => redactReport(redact(text)));
 }
 
 function formatTitle(
