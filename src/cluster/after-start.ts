@@ -1,11 +1,9 @@
 /** Lets the waits of a run or a command take account of the target's `afterStart`, which the supervisor runs. */
-import { once } from 'node:events';
-import { connect } from 'node:net';
 import { abortAfter } from '../base/timers.ts';
 import type { SupervisorClient } from './supervisor/supervisor-client.ts';
 import type { NodeInfo } from './target/node-info.ts';
 import type { Target } from './target.ts';
-import { poll, untilResponds } from './until-ready.ts';
+import { poll, probePort, untilResponds } from './until-ready.ts';
 
 type Supervisor = Pick<SupervisorClient, 'call'>;
 
@@ -47,9 +45,4 @@ export async function untilRestarted(
     }
   }
   await untilResponds(target, node, signal);
-}
-
-async function probePort({ host, port }: NodeInfo, signal: AbortSignal): Promise<void> {
-  const socket = connect({ host, port }).on('error', () => {});
-  await once(socket, 'connect', { signal }).finally(() => socket.destroy());
 }

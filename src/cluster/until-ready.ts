@@ -1,4 +1,6 @@
 /** Polls a target until a node is ready, responds or has recovered. */
+import { once } from 'node:events';
+import { connect } from 'node:net';
 import { raceAbort } from '../base/aborted.ts';
 import { describeError, targetError } from '../base/client-error.ts';
 import { waitUntil } from '../base/timers.ts';
@@ -106,4 +108,10 @@ export async function poll(
   };
   if (!(await waitUntil(succeeds, { ...POLLING, signal })))
     throw new Error(`${failure}: ${lastError}`);
+}
+
+/** Rejects unless the node's client port accepts a connection. */
+export async function probePort({ host, port }: NodeInfo, signal: AbortSignal): Promise<void> {
+  const socket = connect({ host, port }).on('error', () => {});
+  await once(socket, 'connect', { signal }).finally(() => socket.destroy());
 }

@@ -2,13 +2,12 @@
  * Runs a user's program instead of the target's client, with one process per client. The program gets its node's
  * address from the environment and its requests on standard input, in Maelstrom's protocol (lin-kv and transactions).
  */
-import { once } from 'node:events';
-import { connect } from 'node:net';
 import { given } from '../../base/given.ts';
 import { Definite, type Op, Unavailable, type Value } from '../../base/operation.ts';
 import { redact, rememberSecrets } from '../../base/secrets.ts';
 import { UserError } from '../../base/user-error.ts';
 import { getSecret, getSpec, withSpec } from '../../cluster/target/target-spec.ts';
+import { probePort } from '../../cluster/until-ready.ts';
 import { NodeProcess } from '../../cluster/wire/node-protocol/node-process.ts';
 import { KEY_DOES_NOT_EXIST, RpcError } from '../../cluster/wire/node-protocol/errors.ts';
 import { validateResponse } from '../../cluster/wire/node-protocol/schema.ts';
@@ -34,10 +33,7 @@ export const UNKNOWN_SYSTEM: Target = {
   name: 'external',
   operations: CLIENT_OPERATIONS,
   ports: [],
-  async ready({ host, port }, signal) {
-    const socket = connect({ host, port });
-    await once(socket, 'connect', { signal }).finally(() => socket.destroy());
-  },
+  ready: probePort,
   connect: () => Promise.reject(new Error('this system is reached only through --client')),
 };
 
