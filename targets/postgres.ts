@@ -114,7 +114,7 @@ function listServerSettings(version = ''): Knobs {
   return Number.parseInt(version) < 13 ? older : SERVER_SETTINGS;
 }
 
-/** After the default second, the clients that wait behind a deadlock would time out before it is reported. */
+/** A server that hermes did not configure reports a deadlock after 1 s, by when the clients behind it have timed out. */
 const SQL_LOGIN = { user: 'postgres', database: 'postgres', options: '-c deadlock_timeout=100ms' };
 /** Only a superuser may pass that option, so a temporary role inherits it as a setting. */
 const ROLE_LOGIN = { ...SQL_LOGIN, options: ' ' };
@@ -237,6 +237,8 @@ function program({ name, places = [], password = '' }: NodeInfo, synchronous: bo
     max_connections: 200,
     shared_buffers: '32MB',
     wal_retrieve_retry_interval: '200ms',
+    // With the default of 1 s, each deadlock would stall all transactions on its keys for that long.
+    deadlock_timeout: '10ms',
     // Each conflict would otherwise log its statement, which with large values adds a gigabyte per minute.
     log_min_error_statement: 'panic',
     ...(synchronous &&
