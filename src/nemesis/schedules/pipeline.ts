@@ -20,6 +20,7 @@ import {
 } from '../timing-access.ts';
 import type { Nemesis } from '../custom-schedule.ts';
 import { makeAdaptive } from './adaptive-schedule.ts';
+import { isBackground } from './episode-shapes.ts';
 import { DEFAULT_SCHEDULE_NS, drawPhases, type Phases } from './phases.ts';
 import { addUpgrades, type UpgradeOptions } from './upgrade-schedule.ts';
 
@@ -31,12 +32,14 @@ export interface ScheduleSpec extends Phases {
   readonly upgrade: UpgradeOptions | undefined;
   /** The maintenance operations that faults may interrupt. */
   readonly maintenance: readonly string[];
+  /** Whether the user has named those operations. */
+  readonly isMaintenanceNamed?: boolean;
 }
 
 export function drawSchedule(random: Random, spec: ScheduleSpec): Omit<Schedule, 'skipped'> {
   const { system, upgrade } = spec;
   const { first, later, ...rest } = drawPhases(random, spec);
-  let faults = addMaintenance(random.split('maintenance'), later, spec.maintenance);
+  let faults = addMaintenance(random.split('maintenance'), later, spec);
   faults = drawCustom(random.split('faults'), spec).reduce(addCustom, damageOneMinority(faults));
   const shortensGaps = system.durable && system.intervalNs === undefined;
   if (spec.adaptive) faults = makeAdaptive(random.split('adaptive'), faults, shortensGaps);
@@ -51,17 +54,22 @@ function damageOneMinority(faults: readonly Fault[]): Fault[] {
   return faults.map((fault) => (fault.kind === 'corrupt' ? { ...fault, nodes } : fault));
 }
 
-/** Lets half of the faults interrupt a maintenance operation, which a node cannot perform while it recovers. */
+/**
+ * Lets half of the faults interrupt a maintenance operation, which a node cannot perform while it recovers. A named
+ * operation is interrupted by every fault that takes a node down.
+ */
 function addMaintenance(
   random: Random,
   faults: readonly Fault[],
-  names: readonly string[],
+  { maintenance: names, isMaintenanceNamed }: ScheduleSpec,
 ): Fault[] {
   return faults.map((fault) => {
     const at = findWait(fault, 'disk-operation')?.at;
     const isSuitable =
       names.length > 0 && !isCompanion(fault) && !at?.inRecovery && at?.step === undefined;
-    return isSuitable && random.chance(1, 2) ? withMaintenance(fault, random.pick(names)) : fault;
+    const interrupts =
+      isSuitable && (isMaintenanceNamed ? !isBackground(fault) : random.chance(1, 2));
+    return interrupts ? withMaintenance(fault, random.pick(names)) : fault;
   });
 }
 

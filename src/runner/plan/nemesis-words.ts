@@ -21,7 +21,7 @@ export function classifyWords(
     nemeses.has(text) ? text : splitNemesis(text).map((word) => word.trim()),
   );
   const others = words.filter((word) => nemeses.has(word));
-  others.push(...[RANDOM_UPGRADE, MAINTENANCE].filter((word) => words.includes(word)));
+  others.push(...new Set(words.filter((word) => word === RANDOM_UPGRADE || isMaintenance(word))));
   const presets = PRESETS.filter((name) => words.includes(name));
   const kinds = words.filter((word) => ![...others, ...presets].includes(word));
   const [preset] = presets;
@@ -29,8 +29,17 @@ export function classifyWords(
   if (preset !== undefined && preset !== 'classic' && kinds.includes('none'))
     parseNemesis([...kinds, preset]);
   const isDefault =
-    words.length > 0 && words.every((word) => [MAINTENANCE, 'classic'].includes(word));
+    words.length > 0 && words.every((word) => isMaintenance(word) || word === 'classic');
   return { preset, kinds: isDefault ? undefined : kinds, others };
+}
+
+export function isMaintenance(word: string): boolean {
+  return word === MAINTENANCE || namesOperation(word);
+}
+
+/** Returns whether the word selects one maintenance operation, as `maintenance:vacuum` does. */
+export function namesOperation(word: string): boolean {
+  return word.startsWith(`${MAINTENANCE}:`);
 }
 
 /** Names the words that another one overrides. */

@@ -3,7 +3,7 @@ import { holdsUserData, isSimulated, ownsNodes } from '../../base/deployment-fac
 import { UserError } from '../../base/user-error.ts';
 import { type Fault, hasHandovers } from '../../nemesis/fault.ts';
 import { MAINTENANCE } from '../../nemesis/presets.ts';
-import type { NemesisWords } from './nemesis-words.ts';
+import { isMaintenance, type NemesisWords } from './nemesis-words.ts';
 import type { PlanContext } from './plan-context.ts';
 import type { PlanRequest } from './plan-request.ts';
 
@@ -29,11 +29,22 @@ export function planBackgroundMaintenance(
 }
 
 export function planMaintenance({ preset, others }: NemesisWords, context: PlanContext): string[] {
-  const isNamed = others.includes(MAINTENANCE);
-  const names = isNamed || preset === 'steps' ? listMaintenance(context) : [];
-  if (!isNamed || names.length > 0) return names;
+  const words = others.filter(isMaintenance);
+  const names = listMaintenance(context);
+  if (words.length === 0) return preset === 'steps' ? names : [];
+  if (names.length > 0) return words.flatMap((word) => selectOperations(word, names));
   throw new UserError(
     `--nemesis ${MAINTENANCE} is not supported here: ${holdsUserData(context) ? 'hermes did not start the nodes' : `${context.system} declares no maintenance operations`}.`,
     `Remove "${MAINTENANCE}".`,
+  );
+}
+
+function selectOperations(word: string, names: readonly string[]): readonly string[] {
+  if (word === MAINTENANCE) return names;
+  const name = word.slice(MAINTENANCE.length + 1);
+  if (names.includes(name)) return [name];
+  throw new UserError(
+    `--nemesis ${word}: the target has no such maintenance operation.`,
+    `Its operations are: ${names.join(', ')}.`,
   );
 }

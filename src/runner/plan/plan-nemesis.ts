@@ -16,7 +16,7 @@ import type { UpgradeOptions } from '../../nemesis/schedules/upgrade-schedule.ts
 import { type RequiredFault, requireKinds } from '../requirements/required-faults.ts';
 import { listCustomNemeses } from './custom-nemeses.ts';
 import { type FaultSet, selectFaults, selectToleratedFaults } from './fault-set.ts';
-import { classifyWords, type NemesisWords } from './nemesis-words.ts';
+import { classifyWords, namesOperation, type NemesisWords } from './nemesis-words.ts';
 import { listAddedFaults } from './plan-added-faults.ts';
 import {
   type DrawnFaults,
@@ -76,6 +76,7 @@ export function planNemesis(request: PlanRequest, planning: FaultPlanning): Draw
     after: planTrigger(request, context),
     upgrade,
     maintenance: planMaintenance(words, context),
+    isMaintenanceNamed: others.some(namesOperation),
   });
   const hasNoTime = handovers && findEpisodesNs(drawn.faults) === undefined;
   const episodes = second.obstacle ?? (hasNoTime && 'they need a longer --time-limit');
