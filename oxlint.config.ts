@@ -29,7 +29,7 @@ const PURE = [
   'src/cluster/{exits,roles,wire}/**',
   'src/runner/{clients,requirements}/**',
   'src/search/trials/{classify-trial,explicit-plan,symptom}.ts',
-  'src/search/hunt/{classify-run,draw-request,draw-round,hunt-tally,hunt-verdict}.ts',
+  'src/search/hunt/{classify-run,draw-pair,draw-request,draw-round,hunt-tally,hunt-verdict,pairs}.ts',
   'src/kv/{codec,protocols,resp,scene,sim,table,trace}/**',
   'workloads/**',
 ];

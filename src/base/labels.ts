@@ -186,6 +186,8 @@ const HUNT = {
   new: 'The system violated a guarantee or crashed, and --known does not list the signature.',
   'new cluster':
     'Whether a failure on a shared cluster recurred when its workload ran alone on a new one.',
+  pairs:
+    'How many pairs of a load and a disturbance the hunt has tested. It takes the least tried one first, and --verbose lists the remaining ones.',
   nodes: 'The sizes of cluster that the hunt tried, with the number of runs of each.',
   'not seen': 'A signature that the file in --known lists, but that did not occur.',
   'not shrunk': 'Why the failure could not be reduced.',

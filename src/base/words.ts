@@ -589,8 +589,8 @@ rollout
 A fault that replaces all pods of a Kubernetes workload, as kubectl rollout restart does. The servers shut down gracefully, and the system is meant to stay available throughout.
 faults  4 of 4 took effect: delete, rollout
 
-round, rounds, large-value round
-One part of a hunt, in which one or more workloads run under one schedule of faults. Each workload of a round is a run with its own history and verdict. A large-value round writes up to 300 MB to a new cluster. In a benchmark, a round is instead one measurement of every store, and --rounds sets their number.
+round, rounds, large-value round, disturbance
+One part of a hunt, in which one or more workloads run under one schedule of faults. Each workload of a round is a run with its own history and verdict. On real nodes, it tests one load under one disturbance: a kind of fault, a crash during a maintenance operation, or no fault. A large-value round writes up to 300 MB to a new cluster. In a benchmark, a round is instead one measurement of every store, and --rounds sets their number.
 hermes hunt --target etcd --for 10m --verbose
 
 runtime, runtimes, sim, docker

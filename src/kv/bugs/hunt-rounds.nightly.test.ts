@@ -1,7 +1,10 @@
 /** Bounds how many injectable bugs the rounds of a real cluster's hunt find, by running their plans in the simulator. */
 import { expect, test } from 'vitest';
+import { random } from '../../base/random.ts';
 import { prepareTest } from '../../extensions/extensions.ts';
-import { drawRound, fitTimeLimit } from '../../search/hunt/draw-round.ts';
+import { drawPairRound } from '../../search/hunt/draw-pair.ts';
+import { fitTimeLimit } from '../../search/hunt/draw-round.ts';
+import { listPairs } from '../../search/hunt/pairs.ts';
 import { surveySystem } from '../../search/hunt/search-space.ts';
 import { listBlindBugs, LOG_BASED, runBlind } from './blind-run.case.ts';
 
@@ -23,8 +26,16 @@ test(
         await prepareTest({ protocol: bug.protocol, runtime: 'sim' }),
       );
       const space = { ...survey.space, simulated: false };
+      // A saturating load would take the simulator too long.
+      const pairs = listPairs(space).filter(({ load }) => load === 'usual');
       for (let round = 0; round < ROUNDS_PER_BUG; round++) {
-        const [request] = fitTimeLimit(drawRound(++seed, space), space, ROUND_MS);
+        const turn = {
+          ...random(++seed).pick(pairs),
+          tries: 1 + round,
+          background: [],
+          untriedModes: [],
+        };
+        const [request] = fitTimeLimit(drawPairRound(seed, space, turn), space, ROUND_MS);
         if ((await runBlind(bug, seed, request)).valid === false) found++;
       }
     }

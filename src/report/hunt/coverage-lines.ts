@@ -2,7 +2,7 @@
 import { count, plural } from '../../base/format.ts';
 import type { Label } from '../../base/labels.ts';
 import { describeUntested } from '../../search/hunt/declarations.ts';
-import type { FeatureKind, HuntResult } from '../../search/hunt/hunt-result.ts';
+import type { Coverage, FeatureKind, HuntResult } from '../../search/hunt/hunt-result.ts';
 import { listCrashPointLines } from '../disk-operations.ts';
 import { listExitRows } from '../run-text.ts';
 import { describeRaces } from '../run-text.ts';
@@ -44,6 +44,7 @@ export function coverageLines(result: HuntResult, verbose: boolean): Line[] {
     ['tested', `${result.system}, ${result.runtime} runtime, ${describeTime(result)}`],
     ['runs', describeRuns(result) + explainSharedFailures(result)],
     ...labelRows('wasted', abbreviate(wastedRows)),
+    ...listPairLines(result.coverage, verbose),
     featureLine('workloads', 'workload'),
     featureLine('modes', 'mode'),
     ...(verbose ? [featureLine('nodes', 'nodes'), featureLine('settings', 'knob')] : []),
@@ -60,7 +61,7 @@ export function coverageLines(result: HuntResult, verbose: boolean): Line[] {
     [
       '',
       exposures > faults.effective
-        ? `${count(exposures)} pairs of an effective fault and a checked workload`
+        ? `${count(exposures)} combinations of an effective fault and a checked workload`
         : undefined,
     ],
     featureLine('', 'fault'),
@@ -76,6 +77,15 @@ export function coverageLines(result: HuntResult, verbose: boolean): Line[] {
     // The reason for a weak pass already lists them.
     ...labelRows('not tested', result.weak ? [] : describeUntested(result.coverage)),
     ...labelRows('skipped', abbreviate(skippedRows)),
+  ]);
+}
+
+function listPairLines({ pairs, reachedPairs = {} }: Coverage, verbose: boolean): Line[] {
+  if (pairs === undefined) return [];
+  const missing = pairs.filter((pair) => !Object.hasOwn(reachedPairs, pair));
+  return labelRows('pairs', [
+    `${count(pairs.length - missing.length)} of ${plural(pairs.length, 'pair')} of a load and a disturbance reached`,
+    ...(verbose ? missing.map((pair) => `not ${pair}`) : []),
   ]);
 }
 

@@ -13,6 +13,9 @@ import { describePayloads } from '../../runner/plan/plan-payloads.ts';
 import { type FaultEffect, isMiss } from '../../runner/requirements/required-faults.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import type { FaultResult, Results } from '../../runner/run/results/results.ts';
+import { NAMED_FAULTS, nameCrashDuring, NO_DISTURBANCE } from './disturbances.ts';
+import type { LoadName } from './loads.ts';
+import { namePair } from './pairs.ts';
 import type { Coverage, Features, GroupStatus, RunClass } from './hunt-result.ts';
 import { explainNoProgress, hasExcusedCrash, listSuccesses } from '../trials/classify-trial.ts';
 import { toAnomaly } from '../../checkers/serial/check-serial.ts';
@@ -60,6 +63,7 @@ export interface CountedRun {
   readonly races: number;
   readonly leaderChanges: number | null;
   readonly reached?: Coverage['reached'];
+  readonly reachedPairs?: Coverage['reachedPairs'];
   readonly steps?: Coverage['steps'];
   readonly diskSteps?: Coverage['diskSteps'];
   readonly excusedExits?: Coverage['excusedExits'];
@@ -85,11 +89,13 @@ export interface RunContext {
   readonly known: readonly string[];
   /** The operations that have succeeded in earlier runs. */
   readonly served?: readonly string[];
+  /** The load of the round, if the hunt covers pairs. */
+  readonly load?: LoadName | undefined;
 }
 
 export function classifyRun(
   run: FinishedRun,
-  { knobs, known, served = [] }: RunContext,
+  { knobs, known, served = [], load }: RunContext,
 ): ClassifiedRun {
   const { plan, history, faults, leaderChanges } = run;
   // A crash is known here only if the run could not continue after it, which the next round makes up for.
@@ -121,6 +127,7 @@ export function classifyRun(
       isKnown(failure.signature, known) ? { ...failure, status: 'known' } : failure,
     ),
     features: {
+      ...(load && { load: [load] }),
       workload: [plan.workload.name],
       operation: unique(successes.map(({ f }) => f)),
       mode: plan.mode === undefined ? [] : [plan.mode.name],
@@ -144,7 +151,29 @@ export function classifyRun(
     ...(coverage && { steps: describeCoverage(coverage) }),
     ...given({ diskSteps: run.diskSteps, excusedExits: run.excusedExits }),
     ...(plan.suite && { reached: countReached(verdict) }),
+    ...(load && { reachedPairs: countPairs(load, plan, effective) }),
   };
+}
+
+function countPairs(
+  load: LoadName,
+  plan: Plan,
+  effective: FinishedRun['faults'],
+): Record<string, number> {
+  const crashes = effective.filter(({ kind }) => kind === 'kill' || kind === 'power');
+  const interrupted = crashes.flatMap(({ id, maintenance }) => [
+    ...(maintenance ? [maintenance.name] : []),
+    ...plan.faults.filter((fault) => fault.id === id).flatMap(nameTrigger),
+  ]);
+  const disturbances = [
+    ...(plan.faults.length === 0 ? [NO_DISTURBANCE] : []),
+    ...(effective.length > 0 ? [NAMED_FAULTS] : []),
+    ...effective.map(({ kind }) => kind),
+    ...interrupted.map(nameCrashDuring),
+  ];
+  return Object.fromEntries(
+    disturbances.map((disturbance) => [namePair({ load, disturbance }), 1]),
+  );
 }
 
 /** If the system serves other operations, one that has never succeeded is more likely missing from the client. */

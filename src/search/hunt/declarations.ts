@@ -2,20 +2,17 @@
 import { joinList } from '../../base/format.ts';
 import { formatServerSetting } from '../../runner/plan/plan-server-settings.ts';
 import type { SearchSpace } from './draw-request.ts';
-import { hasLargeValues } from './large-value-load.ts';
+import { listLoads, selectWorkloads } from './loads.ts';
 import type { Coverage, Declaration } from './hunt-result.ts';
 
 /** Leaves out what the user's flags rule out, because a longer hunt would not test that either. */
 export function listDeclarations(space: SearchSpace): Declaration[] {
-  const { fixed, largeValueWorkloads = [] } = space;
-  // Large-value rounds have their own workloads and faults, and the default settings.
-  const alwaysHasLargeValues =
-    hasLargeValues(fixed) && largeValueWorkloads.length > 0 && !space.simulated;
-  const workloads = alwaysHasLargeValues ? largeValueWorkloads : space.workloads;
+  const workloads = listLoads(space).flatMap((load) => selectWorkloads(load, space));
   const modes = workloads.flatMap((each) => each.modes.flatMap(({ name }) => name ?? []));
-  const names = workloads.map(({ name }) => name);
+  const names = [...new Set(workloads.map(({ name }) => name))];
   return [
-    ...(alwaysHasLargeValues ? [] : [...listServerSettings(space), ...listFaults(space)]),
+    ...listServerSettings(space),
+    ...listFaults(space),
     ...listAlternatives('mode', [...new Set(modes)]),
     ...listAlternatives('workload', names),
   ];

@@ -1,7 +1,6 @@
-/** Draws the `--nemesis` of a run of a hunt. Most real runs repeat the handovers of a default run, with other faults. */
+/** Defines the selections of `--nemesis` that the runs of a hunt use, and tells them apart. */
 import type { Random } from '../../base/random.ts';
 import { splitNemesis } from '../../nemesis/nemesis.ts';
-import { MAINTENANCE } from '../../nemesis/presets.ts';
 
 export type Words = readonly string[];
 
@@ -20,52 +19,40 @@ export interface ToleratedFaults {
   /** The kinds of faults that can be injected and that the mode tolerates. */
   readonly faults: Words;
   /** Those selections of `SCRIPTED` that it tolerates. */
-  readonly scripted?: readonly Words[];
+  readonly scripted?: Readonly<Record<string, Words>>;
 }
 
 /** An empty list stands for a request without `--nemesis`, so that it can be fixed like any other value. */
 export const PLAIN: Words = [];
-const NO_FAULTS: Words = ['none'];
+export const NO_FAULTS: Words = ['none'];
 export const DISK_CRASHES: Words = ['steps'];
 /** Crashes of one node whose disk is slow, so that each recovery finds unsynced data and is followed by another crash. */
 export const REPEATED_CRASHES: Words = ['combined', 'kill', 'power', 'disk:slow'];
 /**
- * These runs have only episodes, and few kinds to begin with, which leaves the most time for the scripted ones. The first
- * has crashes at disk operations, the second crashes under large values, the third disk errors in a maintenance operation, and the
- * last every other catch-up.
+ * The selections for the scripted episodes of each kind. They have no handovers and few kinds, which leaves the most time for
+ * the scripts: crashes at the disk operations of a catch-up, crashes under large values, disk errors in a maintenance
+ * operation, and every other catch-up.
  */
-export const SCRIPTED: readonly Words[] = [
-  ['kill:one', 'power:minority'],
-  ['power:minority'],
-  ['partition:one', 'disk:[full,eio]'],
-  ['partition:one', 'kill:one', 'restart'],
-];
-export const PLAIN_KINDS: Words = ['partition', 'kill', 'pause'];
+export const SCRIPTED: Readonly<Record<string, Words>> = {
+  kill: ['kill:one', 'power:minority'],
+  power: ['power:minority'],
+  disk: ['partition:one', 'disk:[full,eio]'],
+  restart: ['partition:one', 'kill:one', 'restart'],
+};
+const PLAIN_KINDS: Words = ['partition', 'kill', 'pause'];
 /** The presets that have episodes and no handovers. */
 export const EPISODE_PRESETS: Words = ['fitted', 'sweep', 'combined'];
 
-export function drawNemesis(source: Random, space: FaultSpace, mode: ToleratedFaults): Words {
+/** Draws the faults of a run that has no pair, as in the simulator. */
+export function drawNemesis(source: Random, mode: ToleratedFaults): Words {
   // Some bugs need contention rather than faults. Such runs are the shortest, so their share of the time is even smaller.
   if (mode.faults.length === 0 || source.chance(1, 16)) return NO_FAULTS;
-  // In the simulator, handovers cost several times as much as a run with episodes.
-  if (source.chance(1, space.simulated ? 8 : 4)) return selectPlain(mode);
-  if (space.simulated) return ['fitted'];
-  const { scripted = [] } = mode;
-  if (scripted.length > 0 && source.chance(1, 3))
-    return source.pick([scripted[0] as Words, ...scripted]);
-  const subset = mode.faults.filter((kind) => kind === 'partition' || source.chance(1, 2));
-  const words = [
-    ...(subset.length > 0 ? subset : mode.faults),
-    ...(space.maintenance?.length && source.chance(1, 4) ? [MAINTENANCE] : []),
-  ];
-  if (hasHandovers(words, space) && source.chance(3, 4)) return words;
-  // A crash in a recovery exposes unsynced data, and the handovers leave little time for such crashes.
-  const crashes = [DISK_CRASHES, REPEATED_CRASHES].filter((each) => tolerates(mode, each, space));
-  return source.pick([[source.pick(['fitted', 'sweep']), ...words], ...crashes]);
+  // Handovers cost several times as much as a run with episodes.
+  return source.chance(1, 8) ? selectPlain(mode) : ['fitted'];
 }
 
-export function isScripted(words: Words): boolean {
-  return words.length > 0 && SCRIPTED.some((each) => words.every((word, i) => word === each[i]));
+export function isScripted([first]: Words): boolean {
+  return Object.values(SCRIPTED).some((words) => words[0] === first);
 }
 
 /** Returns the default faults, or those of them that the mode tolerates. */

@@ -5,7 +5,7 @@ import { fromKeys } from '../../base/from-keys.ts';
 import { listBugs } from '../../kv/bugs/bug-list.ts';
 import { FINDINGS } from '../../kv/bugs/findings.ts';
 import { hasHandovers } from '../../nemesis/fault.ts';
-import { findWait } from '../../nemesis/timing-access.ts';
+import { findActivity, findWait } from '../../nemesis/timing-access.ts';
 import { FAULT_KINDS } from '../../nemesis/kinds.ts';
 import { makePlan } from '../../runner/plan/make-plan.ts';
 import type { PlanContext } from '../../runner/plan/plan-context.ts';
@@ -17,9 +17,10 @@ import { loadWorkload, TARGETS } from '../../runner/setup/user-modules.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { listServerSettings } from '../diagnosis/server-settings.ts';
 import { listDeclarations } from './declarations.ts';
+import { getKind } from './draw-nemesis.ts';
+import { drawPairRound } from './draw-pair.ts';
 import { drawRequest, type SearchSpace } from './draw-request.ts';
 import {
-  drawRound,
   fitFailover,
   fitTimeLimit,
   hasFaults,
@@ -27,6 +28,8 @@ import {
   withoutDiskFaults,
 } from './draw-round.ts';
 import { listFirstRounds } from './first-rounds.ts';
+import { listPairs, namePair } from './pairs.ts';
+import { type NextRound, RoundSource } from './round-source.ts';
 import { hasLargeValues } from './large-value-load.ts';
 import { surveySystem } from './search-space.ts';
 import { createSqlExtension } from '../../extensions/sql/extension.ts';
@@ -51,10 +54,10 @@ async function draw(request: PlanRequest, count: number, more: Partial<PlanConte
     isolatesRuns: true,
     extensions: [createSqlExtension()],
   } as Partial<TestSetup> as TestSetup);
-  const runs = Array.from({ length: count }, async (_, seed) => {
-    const drawn = drawRequest(seed, space);
-    return { drawn, plan: await planRun(drawn, seed, context) };
-  });
+  const runs = listRounds(space, count).map(async ([drawn], seed) => ({
+    drawn,
+    plan: await planRun(drawn, seed, context),
+  }));
   return { context, space, skipped, runs: await Promise.all(runs) };
 }
 
@@ -69,12 +72,18 @@ const ROUND_MS = 45_000;
 /** The time that a round needs to start its cluster, and for its final reads and its checks. */
 const OVERHEAD_S = 10;
 
-/** Returns the first rounds and some random ones, with the lengths that a hunt allows. */
+/** Returns the rounds with which a hunt starts, with the lengths that it allows. */
+function listNext(space: SearchSpace, count: number, stream = '1'): NextRound[] {
+  const source = new RoundSource(space, stream);
+  return Array.from({ length: count }, () => {
+    const next = source.next(space, ROUND_MS);
+    source.finish(next, OVERHEAD_S * 1000);
+    return next;
+  });
+}
+
 function listRounds(space: SearchSpace, count: number): Round[] {
-  const drawn = Array.from({ length: count }, (_, seed) => drawRound(seed, space));
-  return [...listFirstRounds(1, space), ...drawn].map((round) =>
-    fitTimeLimit(round, space, ROUND_MS),
-  );
+  return listNext(space, count).map(({ requests }) => requests);
 }
 
 const shapesOf = (runs: Awaited<ReturnType<typeof draw>>['runs']) =>
@@ -86,12 +95,11 @@ describe.each([
 ])('%j', (request) => {
   test('every drawn run can be planned, has no caveat, and depends only on its seed', async () => {
     const { space, runs } = await draw(request, cases(100));
-    for (const [seed, { drawn, plan }] of runs.entries()) {
-      expect(plan.caveat).toBeUndefined();
-      expect(drawRequest(seed, structuredClone(space))).toEqual(drawn);
-    }
+    for (const { plan } of runs) expect(plan.caveat).toBeUndefined();
+    const again = listRounds(structuredClone(space), runs.length).map(([first]) => first);
+    expect(again).toEqual(runs.map(({ drawn }) => drawn));
     expect(runs.filter(({ plan }) => plan.faults.length > 0).length).toBeGreaterThan(
-      runs.length * 0.8,
+      runs.length * 0.5,
     );
   });
 });
@@ -233,6 +241,10 @@ test.each([
   'search/hunt/search-space',
   'search/hunt/draw-round',
   'search/hunt/draw-nemesis',
+  'search/hunt/draw-pair',
+  'search/hunt/disturbances',
+  'search/hunt/loads',
+  'search/hunt/pairs',
   'search/hunt/first-rounds',
   'nemesis/schedules/adaptive-schedule',
   'runner/run/faults/conditions/reactions',
@@ -254,19 +266,18 @@ test.each([
 describe.each(['etcd', 'postgres', 'nats'])('the rounds of %s', (system) => {
   test('begin with one run of every workload without faults', async () => {
     const { space } = await draw({ system }, 0);
-    const rounds = listFirstRounds(1, space);
-    const faultless = rounds.filter((round) => !hasFaults(round));
-    expect(rounds.slice(0, faultless.length)).toEqual(faultless);
-    expect(
-      faultless.flatMap((round) => round.map(({ workload = '' }) => workload)).toSorted(),
-    ).toEqual(space.workloads.map(({ name }) => name).toSorted());
+    const first = listFirstRounds(space);
+    expect(listRounds(space, 10)).toEqual(expect.arrayContaining(first));
+    expect(first.flatMap((round) => round.map(({ workload = '' }) => workload)).toSorted()).toEqual(
+      space.workloads.map(({ name }) => name).toSorted(),
+    );
   });
 
   test.each([true, false])(
     'start their faults with a default run that has the extreme server settings (shared: %s)',
     async (isolatesRuns) => {
       const { space } = await draw({ system }, 0);
-      const rounds = listFirstRounds(1, { ...space, isolatesRuns });
+      const rounds = listRounds({ ...space, isolatesRuns }, 4);
       const [plain, ...others] = rounds.find(hasFaults) as Round;
       const [{ mode, nodes }] = rounds.find((round) => !hasFaults(round)) as Round;
       expect(plain).toMatchObject({ system, mode, nodes, workload: 'rmw', knobs: false });
@@ -301,25 +312,86 @@ describe.each(['etcd', 'postgres', 'nats'])('the rounds of %s', (system) => {
         1,
         round.length,
       ]);
-      const [{ mode, nodes, args }] = drawRound(seed + 100, space, round[0]);
+      const turn = {
+        load: 'usual',
+        disturbance: 'pause',
+        tries: 1,
+        background: [],
+        untriedModes: [],
+      } as const;
+      const [{ mode, nodes, args }] = drawPairRound(seed + 100, space, turn, round[0]);
       expect([mode, nodes, args]).toEqual([round[0].mode, round[0].nodes, round[0].args]);
     }
   });
 
-  test('spend most of their time on handovers, and at most a tenth without faults', async () => {
+  test('spend over a third of their time on handovers, and at most a tenth without faults', async () => {
     const { space, context } = await draw({ system }, 0);
     const seconds = { handovers: 0, others: 0, none: 0 };
-    for (let seed = 0; seed < 150; seed++) {
-      const [first] = fitTimeLimit(drawRound(seed, space), space, ROUND_MS);
+    for (const [seed, [first]] of listRounds(space, 150).entries()) {
       const { faults } = await planRun(first, seed, context);
       const kind = hasHandovers(faults) ? 'handovers' : faults.length > 0 ? 'others' : 'none';
       seconds[kind] += Math.min(ROUND_MS / 1000, first.timeLimitS as number) + OVERHEAD_S;
     }
     const total = seconds.handovers + seconds.others + seconds.none;
-    expect(seconds.handovers / total).toBeGreaterThan(0.5);
+    expect(seconds.handovers / total).toBeGreaterThan(1 / 3);
     expect(seconds.none / total).toBeGreaterThan(0);
     expect(seconds.none / total).toBeLessThan(0.1);
   });
+});
+
+describe.each<PlanRequest>([...TARGETS.map((system) => ({ system })), { protocol: 'hermes' }])(
+  'the pairs of %j',
+  (request) => {
+    test('are all planned within as many rounds as there are pairs', async () => {
+      const { space, context } = await draw(request, 0);
+      const pairs = listPairs(space).map(namePair);
+      const planned = new Set<string>();
+      for (const { seed, load, requests } of listNext(
+        space,
+        listFirstRounds(space).length + pairs.length,
+      )) {
+        const { faults } = await planRun(requests[0], seed, context);
+        if (faults.length === 0) planned.add(`${load} + no faults`);
+        for (const fault of faults) {
+          const operation = findActivity(fault, 'maintenance') ?? findWait(fault, 'operation');
+          planned.add(`${load} + ${fault.kind}`);
+          if (fault.kind === 'kill' && operation)
+            planned.add(`${load} + a crash during ${operation.name}`);
+        }
+      }
+      expect(pairs.length).toBeGreaterThan(20);
+      expect(pairs.filter((pair) => !planned.has(pair))).toEqual([]);
+    });
+  },
+);
+
+test('every load meets the default, the most extreme and other server settings', async () => {
+  const { space } = await draw({ system: 'etcd' }, 0);
+  const extreme = Object.values(space.knobs).flatMap(([first]) => first?.args);
+  const byLoad = Map.groupBy(listNext(space, 160), ({ load }) => load);
+  expect([...byLoad.keys()]).toEqual(['usual', 'small updates', 'transactions', 'large values']);
+  for (const rounds of byLoad.values()) {
+    const settings = rounds.map(({ requests: [{ args }] }) =>
+      args === undefined ? 'default' : args.join() === extreme.join() ? 'extreme' : 'other',
+    );
+    expect(new Set(settings).size).toBe(3);
+  }
+});
+
+test.each<[PlanRequest, string, boolean]>([
+  [{}, 'netns', true],
+  [{ rate: '50' }, 'netns', false],
+  [{ ops: 500 }, 'netns', false],
+  [{ valueBytes: 2000 }, 'netns', false],
+  [{ address: 'db:2379' }, 'address db:2379', false],
+  [{ cluster: 'mine' }, 'cluster mine', false],
+])('with %j on %s, some round saturates the system: %s', async (flags, runtime, expected) => {
+  const { space } = await draw({ system: 'etcd', ...flags }, 0, { runtime });
+  expect(
+    listRounds(space, 30)
+      .flat()
+      .some(({ rate }) => rate === 'max'),
+  ).toBe(expected);
 });
 
 describe.each<PlanRequest>([
@@ -329,19 +401,19 @@ describe.each<PlanRequest>([
   { protocol: 'raft' },
 ])('a hunt in %j', (request) => {
   test.each([1, 2])(
-    'with a failover of %i s reaches every kind of fault in three minutes on two clusters',
+    'with a failover of %i s reaches every kind of fault in six minutes on three clusters',
     async (failoverS) => {
       const { space, context } = await draw({ ...request, failoverS }, 0);
-      const freeS = [0, 0];
+      const freeS = [0, 0, 0];
       const kinds = new Set<string>();
-      for (const [seed, [first]] of listRounds(space, 0).entries()) {
+      for (const [seed, [first]] of listRounds(space, 40).entries()) {
         const startS = Math.min(...freeS);
         const endS = startS + (first.timeLimitS as number) + OVERHEAD_S;
-        // The second cluster starts only after the first round.
+        // The other clusters start only after the first round.
         if (seed === 0) freeS.fill(endS);
         freeS[freeS.indexOf(Math.min(...freeS))] = endS;
         const { faults } = await planRun(first, seed, context);
-        if (endS <= 180) for (const { kind } of faults) kinds.add(kind);
+        if (endS <= 360) for (const { kind } of faults) kinds.add(kind);
       }
       const tolerated = space.workloads[0]?.modes[0]?.faults ?? [];
       expect(tolerated.length).toBeGreaterThan(6);
@@ -384,7 +456,7 @@ test('a simulated hunt has default runs, and the workload crud', async () => {
 
 test('the plain round changes the membership within the time of a round', async () => {
   const { space, context } = await draw({ system: 'etcd' }, 0);
-  const round = listFirstRounds(1, space).find(hasFaults) as Round;
+  const round = listRounds(space, 2).find(hasFaults) as Round;
   const [request] = fitTimeLimit(round, space, 20_000);
   const { faults, timeLimitMs } = makePlan(request, 1, context);
   expect(timeLimitMs).toBe(20_000);
@@ -408,21 +480,16 @@ test.each<[PlanRequest, string, boolean]>([
 test('without partitions, the first rounds still have the server settings and change the membership', async () => {
   const capabilities = fromKeys(FAULT_KINDS, (kind) => kind !== 'partition' || 'not supported');
   const { space } = await draw({ system: 'etcd' }, 0, { capabilities });
-  const [plain, second] = listFirstRounds(1, space)
-    .filter(hasFaults)
-    .map(([first]) => first);
-  expect(plain).toMatchObject({
-    nemesis: ['kill', 'pause'],
-    args: expect.arrayContaining(['--snapshot-count=1']),
-  });
-  expect(second?.nemesis).toContain('member');
+  const firsts = listRounds(space, 30).map(([first]) => first);
+  expect(firsts.find(({ nemesis }) => nemesis?.includes('member'))).toBeDefined();
+  expect(firsts.find((first) => hasFaults([first]))?.args).toContain('--snapshot-count=1');
 });
 
 test.each<[PlanRequest, string[]]>([
   [{}, ['knob', 'fault', 'maintenance operation', 'workload']],
   [{ knobs: false, workload: 'rmw' }, ['fault', 'maintenance operation']],
   [{ nemesis: ['pause'] }, ['knob', 'workload']],
-  [{ valueBytes: 100_000, workload: 'rmw' }, []],
+  [{ valueBytes: 100_000, workload: 'rmw' }, ['knob', 'fault', 'maintenance operation']],
 ])('a hunt with %j must test the declarations of %j', async (flags, categories) => {
   const { space } = await draw({ system: 'etcd', mode: 'linearizable', ...flags }, 0);
   expect([...new Set(listDeclarations(space).map(({ category }) => category))]).toEqual(categories);
@@ -432,7 +499,7 @@ test.each(TARGETS)(
   'the first rounds of %s use each server setting, mode and workload',
   async (system) => {
     const { space } = await draw({ system }, 0);
-    const requests = listFirstRounds(1, space).flat();
+    const requests = listRounds(space, 30).flat();
     const used = new Set(
       requests.flatMap((each) => [
         each.mode,
@@ -461,8 +528,7 @@ test.each<PlanRequest>([{}, { nemesis: ['partition,kill'] }])(
   'no plan adds server settings to those of its round, with %j',
   async (flags) => {
     const { space, context } = await draw({ system: 'etcd', workload: 'rmw', ...flags }, 0);
-    const drawn = Array.from({ length: 20 }, (_, seed) => drawRound(seed, space));
-    for (const [request] of [...listFirstRounds(1, space), ...drawn])
+    for (const [request] of listRounds(space, 30))
       expect(makePlan(request, 1, context).args).toEqual(request.args);
   },
 );
@@ -479,30 +545,37 @@ test('--no-knobs keeps the default settings in every round', async () => {
   expect((await draw({ system: 'etcd', knobs: false }, 0)).space.knobs).toEqual({});
 });
 
-test('the first rounds follow store-wide operations, and repeat crashes with and without server settings', async () => {
+test('the usual load starts with the scripted episodes, and then crashes nodes in each operation', async () => {
   const args = ['--snapshot-count=77'];
   const { space, context } = await draw({ system: 'etcd', args }, 0);
-  const firsts = listFirstRounds(1, space)
-    .filter(hasFaults)
-    .map(([first]) => first);
+  const firsts = listNext(space, 20)
+    .filter(({ load, requests }) => load === 'usual' && hasFaults(requests))
+    .map(({ requests: [first] }) => first);
   const extreme = [...Object.values(space.knobs).flatMap(([first]) => first?.args ?? []), ...args];
-  const crashes = ['combined', 'kill', 'power', 'disk:slow'];
-  expect(firsts.slice(1)).toMatchObject([
-    { nemesis: [...(space.workloads[0]?.modes[0]?.faults ?? []), 'maintenance'], args: extreme },
-    { nemesis: ['kill:one', 'power:minority'], args: extreme, nodes: 3 },
-    { nemesis: ['power:minority'], args: extreme, nodes: 3 },
-    { nemesis: ['partition:one', 'disk:[full,eio]'], args: extreme, nodes: 3 },
-    { nemesis: ['partition:one', 'kill:one', 'restart'], args: extreme, nodes: 5 },
+  const including = (...words: string[]) => expect.arrayContaining(words);
+  expect(firsts.slice(1, 7)).toMatchObject([
+    { nemesis: including('kill:one', 'power:minority'), args: extreme, nodes: 3 },
+    { nemesis: including('power:minority'), args: extreme, nodes: 3 },
+    { nemesis: including('partition:one', 'disk:[full,eio]'), args: extreme, nodes: 3 },
+    { nemesis: including('partition:one', 'kill:one', 'restart'), args: extreme, nodes: 5 },
+    { nemesis: including('kill', 'maintenance:defragment'), args: extreme },
     { nemesis: ['sweep', 'kill'], nemesisAfter: 'compact', args: extreme },
-    { nemesis: ['steps'], args },
-    { nemesis: crashes, args },
-    { nemesis: crashes, args: extreme },
-    { valueBytes: 100_000, args },
   ]);
   const { faults } = await planRun(firsts[6] as PlanRequest, 1, context);
   expect(
     new Set(faults.map((fault) => `${fault.kind} ${findWait(fault, 'operation')?.name}`)),
   ).toEqual(new Set(['kill compact']));
+});
+
+test('--nemesis maintenance:NAME interrupts only that operation', async () => {
+  const { context } = await draw({ system: 'postgres' }, 0);
+  const plan = (word: string) =>
+    makePlan({ system: 'postgres', nemesis: ['sweep', 'kill', word], timeLimitS: 60 }, 1, context);
+  const names = plan('maintenance:vacuum').faults.flatMap(
+    (fault) => findActivity(fault, 'maintenance')?.name ?? [],
+  );
+  expect(new Set(names)).toEqual(new Set(['vacuum']));
+  expect(() => plan('maintenance:vaccum')).toThrow('no such maintenance operation');
 });
 
 test('most rounds assume a shorter failover once a cluster of the user has reacted sooner', async () => {
@@ -530,7 +603,9 @@ test('the clients of a single node that crashes at its steps mostly read one key
       { protocol: 'abd', workload: 'register', nemesis: ['steps'], ...flags },
       0,
     );
-    return Array.from({ length: 40 }, (_, seed) => drawRound(seed, space)[0]);
+    return listNext(space, 160).flatMap(({ load, requests }) =>
+      load === 'usual' ? requests[0] : [],
+    );
   };
   const readsOneKey = ({ keys, mix }: PlanRequest) => keys === 1 && mix === 'read=400,write=50';
   expect(
@@ -545,9 +620,8 @@ test('a round without disk faults has every other kind', async () => {
   const { value: workload } = await loadWorkload('register');
   const listKinds = (change: (round: Round) => Round) =>
     new Set(
-      Array.from({ length: 300 }, (_, seed) =>
-        makePlan(change(drawRound(seed, space))[0], seed, { ...context, workload }),
-      )
+      listRounds(space, 150)
+        .map((round, seed) => makePlan(change(round)[0], seed, { ...context, workload }))
         // The rounds with every default kind repeat the default run.
         .filter(
           ({ nemesis }) =>
@@ -570,7 +644,7 @@ test.each([
 ])('a hunt in %j draws %j', async (request, expected) => {
   const { space } = await draw(request, 0);
   const words = new Set(
-    Array.from({ length: 60 }, (_, seed) => drawRound(seed, space)[0].nemesis).flat(),
+    listRounds(space, 60).flatMap(([{ nemesis = [] }]) => nemesis.map(getKind)),
   );
   expect(['maintenance', 'steps'].filter((word) => words.has(word))).toEqual(expected);
 });

@@ -43,6 +43,8 @@ export interface SearchSpace extends FaultSpace {
   readonly knobs: Knobs;
   /** The workloads of large-value rounds, if the hunt has any. */
   readonly largeValueWorkloads?: readonly WorkloadChoice[];
+  /** Whether clients may send as fast as they can for whole rounds. */
+  readonly maySaturate?: boolean;
   readonly test?: TestSpace;
   /** The default kinds of faults, if the hunt runs a suite on its own. */
   readonly suiteFaults?: readonly string[];
@@ -112,23 +114,12 @@ export function drawRequest(seed: number, space: SearchSpace): PlanRequest {
   if (space.test !== undefined) return drawTestRequest(source, fixed, space.test);
   const workload = drawWorkload(source.split('workload'), space.workloads);
   const mode = drawMode(source.split('mode'), workload.modes, simulated);
-  const nemesis = fixed.nemesis ?? drawNemesis(source.split('faults'), space, mode);
+  const nemesis = fixed.nemesis ?? drawNemesis(source.split('faults'), mode);
   const mix = fixed.mix ?? drawMix(source.split('mix'), workload.mix);
-  const hasSteps = namesAny(nemesis, DISK_CRASHES);
-  const repeatsCrashes = !simulated && (hasSteps || namesAny(nemesis, ['combined']));
-  // A follower needs a snapshot only if its peers take them often.
-  const isExtreme = !simulated && isScripted(nemesis) && source.split('extreme').chance(3, 4);
-  const knobs = isExtreme
-    ? listExtremeSettings(space)
-    : drawSettings(source, space, repeatsCrashes);
-  const settings = configure(knobs, fixed);
-  // No other workload shares the cluster of a store-wide operation, so half of its runs aim their faults at it.
-  const mayAim =
-    fixed.nemesis === undefined && !hasSteps && !isScripted(nemesis) && !nemesis.includes('none');
-  const storeWide = listOperations(mix).find((f) => space.storeWide.includes(f));
-  const { nemesisAfter = mayAim && source.split('aim').chance(1, 2) ? storeWide : undefined } =
-    fixed;
-  const { nodeCounts } = (hasSteps && space.steps) || space;
+  const repeatsCrashes = !simulated && namesAny(nemesis, [...DISK_CRASHES, 'combined']);
+  const settings = configure(drawSettings(source, space), fixed);
+  const { nemesisAfter } = fixed;
+  const { nodeCounts } = space;
   const { clients, keys } = simulated ? SIZES.simulated : SIZES.real;
   const sizes = source.split('sizes');
   const drawn: PlanRequest = {
@@ -149,20 +140,13 @@ export function drawRequest(seed: number, space: SearchSpace): PlanRequest {
     maxTxnLength: workload.transactional ? sizes.pick([2, 4, 8]) : undefined,
     concurrency: `${sizes.pick<number>(clients)}n`,
     ...drawLoad(source.split('load'), space, { ...settings, nemesis, nemesisAfter }),
-    nemesisAfter,
   };
   const words = { nemesis: nemesis.length > 0 ? nemesis : undefined };
   return given({ ...drawn, ...given(fixed), ...settings, ...words });
 }
 
-function drawSettings(
-  source: Random,
-  space: SearchSpace,
-  repeatsCrashes: boolean,
-): ServerSetting[] {
-  // Frequent snapshots replace what a recovery left unsynced, so half of the repeated crashes have the default settings.
-  const knobs = repeatsCrashes && source.split('defaults').chance(1, 2) ? {} : space.knobs;
-  const drawn = drawServerSettings(source.split('knobs'), knobs, SERVER_SETTING_QUARTERS);
+export function drawSettings(source: Random, space: SearchSpace): ServerSetting[] {
+  const drawn = drawServerSettings(source.split('knobs'), space.knobs, SERVER_SETTING_QUARTERS);
   // The faults are timed by the failover, so a shorter one gives more of them in the same time.
   const faster = Object.values(space.knobs)
     .filter((values) => !values.some((value) => drawn.includes(value)))
@@ -185,6 +169,12 @@ export function listOperations(mix: string | undefined): string[] {
   return mix?.split(',').map((entry) => entry.replace(/=.*/, '').trim()) ?? [];
 }
 
+/** Returns the argument of `--mix`, or undefined for a workload without weights. */
+export function formatMix(mix: WorkloadChoice['mix']): string | undefined {
+  const weights = Object.entries(mix).map((entry) => entry.join('='));
+  return weights.join() || undefined;
+}
+
 export function canDrawRate({ fixed }: SearchSpace): boolean {
   return fixed.ops === undefined && fixed.rate === undefined;
 }
@@ -197,7 +187,11 @@ export function drawWorkload(source: Random, workloads: readonly WorkloadChoice[
 }
 
 /** Prefers the modes that promise as much as the first, which is the default and usually has the strongest guarantee. */
-function drawMode(source: Random, modes: readonly ModeChoice[], simulated: boolean): ModeChoice {
+export function drawMode(
+  source: Random,
+  modes: readonly ModeChoice[],
+  simulated: boolean,
+): ModeChoice {
   const strongest = modes.filter(({ promises }) =>
     modes[0]?.promises.every((name) => promises.includes(name)),
   );
@@ -230,7 +224,8 @@ function drawLoad(
   const handsOver = hasHandovers(nemesis, space) && nemesisAfter === undefined;
   // Racing clients cannot also probe the nodes after a handover.
   const races = (!simulated && source.split('races').chance(1, handsOver ? 4 : 2)) || undefined;
-  if (nemesis.includes('none')) return { timeLimitS: 5, ops: simulated ? 500 : 5000, races };
+  if (nemesis.includes('none'))
+    return { timeLimitS: 5, ...(fixed.rate !== 'max' && { ops: simulated ? 500 : 5000 }), races };
   const usual = LOADS[simulated ? 'simulated' : 'real'][handsOver ? 'handovers' : 'others'];
   const { failovers, rates } = !simulated && isScripted(nemesis) ? SCRIPTED_LOAD : usual;
   const lengthS = Math.ceil(failoverS * source.between(...failovers));

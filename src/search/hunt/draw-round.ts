@@ -12,17 +12,15 @@ import {
   isScripted,
   namesAny,
   PLAIN,
-  PLAIN_KINDS,
 } from './draw-nemesis.ts';
 import {
   canDrawRate,
   drawRequest,
-  drawWorkload,
+  formatMix,
   listOperations,
   type SearchSpace,
   type WorkloadChoice,
 } from './draw-request.ts';
-import { drawLargeValueLoad, hasLargeValues } from './large-value-load.ts';
 
 export type Round = readonly [PlanRequest, ...PlanRequest[]];
 
@@ -30,51 +28,46 @@ export type Round = readonly [PlanRequest, ...PlanRequest[]];
 const MAX_RUNS = 8;
 /** The operations per second of each run but the first. A higher rate would leave processor time for fewer clusters. */
 const OTHER_RATE = 10;
-/** Size matters most when a node recovers its data or catches up, and other faults could make that too slow. */
-const LARGE_VALUE_KINDS = [...PLAIN_KINDS, 'power'];
 const DISK_KINDS = ['power', 'disk', 'corrupt'];
 
-/** Draws a round at random. With `previous`, it keeps the settings of that run's cluster. It is a pure function. */
-export function drawRound(seed: number, space: SearchSpace, previous?: PlanRequest): Round {
-  if (hasSingleRuns(space)) return [drawRequest(seed, space)];
-  const source = random(seed).split('round');
-  const wantsLargeValues =
-    hasLargeValues(space.fixed) || (previous === undefined && source.chance(1, 6));
-  const largeValueWorkloads = wantsLargeValues ? drawLargeValueRound(seed, space) : undefined;
-  if (largeValueWorkloads !== undefined) return largeValueWorkloads;
-  const cluster = previous === undefined ? space : onCluster(space, previous);
-  const drawn = drawRequest(seed, cluster);
+/** Draws a round with the usual load, on the cluster and with the faults that `space` fixes. It is a pure function. */
+export function drawUsualRound(seed: number, space: SearchSpace): Round {
+  const drawn = drawRequest(seed, space);
   // A handover ends as soon as the first run has served a read and an update, and only that run writes large values.
   const { nemesis = PLAIN } = drawn;
   const isSteered = hasHandovers(nemesis, space) || isScripted(nemesis);
-  const [first, ...others]: Round = mustRunAlone(drawn, space)
-    ? [drawn]
-    : drawSharedRound(seed, cluster, isSteered);
+  const [first, ...others]: Round =
+    mustRunAlone(drawn, space) && !isScripted(nemesis)
+      ? [drawn]
+      : drawSharedRound(seed, space, drawn, isSteered);
   const isSingleNode = first.nodes === 1 && namesAny(first.nemesis ?? PLAIN, DISK_CRASHES);
-  return [isSingleNode && source.chance(3, 4) ? favourReads(first, space) : first, ...others];
+  const favoursReads = isSingleNode && random(seed).split('reads').chance(3, 4);
+  return [favoursReads ? favourReads(first, space) : first, ...others];
 }
 
 /**
  * Draws a round with as many workloads as may share the cluster and the faults of its first run. If that run `isSteered`,
  * it has a workload whose load can probe the nodes, and its default mix, because a drawn one may have too few reads.
  */
-export function drawSharedRound(seed: number, space: SearchSpace, isSteered: boolean): Round {
-  const drawn = drawRequest(seed, space);
-  if (!space.isolatesRuns) return [drawn];
-  const cluster = withFlags(onCluster(space, drawn), { nemesis: drawn.nemesis ?? PLAIN });
-  const workloads = cluster.workloads.flatMap((each) =>
+function drawSharedRound(
+  seed: number,
+  space: SearchSpace,
+  drawn: PlanRequest,
+  isSteered: boolean,
+): Round {
+  const workloads = space.workloads.flatMap((each) =>
     each.isSteerable ? { ...each, mix: {} } : [],
   );
   const first = withoutStoreWide(
     isSteered && workloads.length > 0
-      ? drawRequest(seed, withFlags({ ...cluster, workloads }, { races: false }))
+      ? drawRequest(seed, withFlags({ ...space, workloads }, { races: false }))
       : drawn,
     space,
   );
   if (mustRunAlone(first, space)) return [first];
   const source = random(seed).split('workloads');
   const { timeLimitS = 0, adaptive } = first;
-  const others = orderByRarity(source.shuffle(cluster.workloads))
+  const others = orderByRarity(source.shuffle(space.workloads))
     .filter(({ name }) => name !== first.workload)
     .map((workload, i): PlanRequest => {
       const load = source.pick([
@@ -86,7 +79,7 @@ export function drawSharedRound(seed: number, space: SearchSpace, isSteered: boo
         concurrency: i < 2 ? '12' : '6',
         ...(canDrawRate(space) && hasFaults([first]) && load),
       };
-      const own = withFlags({ ...cluster, workloads: [workload] }, flags);
+      const own = withFlags({ ...space, workloads: [workload] }, flags);
       return withoutStoreWide(drawRequest(source.next(), own), space);
     })
     .filter((request) => !mustRunAlone(request, space));
@@ -97,22 +90,6 @@ export function drawSharedRound(seed: number, space: SearchSpace, isSteered: boo
   ];
 }
 
-/** Draws a round with large values. It has a single run, which uses the whole budget of data. */
-export function drawLargeValueRound(seed: number, space: SearchSpace): Round | undefined {
-  const { workloads } = withFlags({ ...space, workloads: space.largeValueWorkloads ?? [] }, {});
-  if (workloads.length === 0) return undefined;
-  const source = random(seed).split('heavy round');
-  const workload = drawWorkload(source, workloads);
-  const modes = workload.modes.map((mode) => ({
-    ...mode,
-    faults: mode.faults.filter((kind) => LARGE_VALUE_KINDS.includes(kind)),
-    scripted: [],
-  }));
-  // Large values cause snapshots and log rotation by themselves, and a server setting could make every write copy all the data.
-  const cluster = { ...space, workloads: [{ ...workload, modes }], knobs: {}, maintenance: [] };
-  return [drawRequest(seed, withFlags(cluster, drawLargeValueLoad(source, workload, space.fixed)))];
-}
-
 /**
  * A single node has no peer that remembers what it recovered. Only a client can notice that such a write is lost later,
  * by reading its key after each restart and before the next update.
@@ -120,13 +97,12 @@ export function drawLargeValueRound(seed: number, space: SearchSpace): Round | u
 function favourReads(request: PlanRequest, space: SearchSpace): PlanRequest {
   const { mix = {} } = space.workloads.find(({ name }) => name === request.workload) ?? {};
   if (!('read' in mix)) return request;
-  const weights = Object.entries(mix).map(([f, n]) => `${f}=${f === 'read' ? 8 * n : n}`);
   const { fixed } = space;
   return {
     ...request,
     keys: fixed.keys ?? 1,
     opsPerKey: fixed.opsPerKey ?? 200,
-    mix: fixed.mix ?? weights.join(),
+    mix: fixed.mix ?? formatMix({ ...mix, read: 8 * mix['read'] }),
     ...(canDrawRate(space) && { rate: '80' }),
   };
 }

@@ -126,10 +126,17 @@ test('without failures, runs with distinct seeds fill the budget', async () => {
 });
 
 test('a system that starts slowly gets faults between its first rounds without them', async () => {
-  const workloads = ['a', 'b', 'c'].map((name) => ({ ...WORKLOAD, name }));
+  const modes = [{ promises: [], faults: ['kill', 'pause'] }];
+  const workloads = ['a', 'b', 'c'].map((name) => ({ ...WORKLOAD, name, modes }));
   const { started } = await runLoop([], { workloads, space: { plainWorkload: 'a' } });
   const styles = started.map(({ task }) => task.kind === 'run' && task.requests[0].nemesis?.[0]);
-  expect(styles.slice(0, 5)).toEqual(['kill', 'none', 'sweep', 'none', 'none']);
+  expect(styles.slice(0, 5).map((word) => word === 'none')).toEqual([
+    false,
+    true,
+    false,
+    true,
+    true,
+  ]);
 });
 
 test.each([

@@ -10,16 +10,9 @@ import { random } from '../../base/random.ts';
 import { redact } from '../../base/secrets.ts';
 import type { ClassifiedRun } from './classify-run.ts';
 import type { SearchSpace } from './draw-request.ts';
-import {
-  drawRound,
-  fitFailover,
-  fitTimeLimit,
-  hasFaults,
-  type Round,
-  withoutDiskFaults,
-} from './draw-round.ts';
-import { listFirstRounds } from './first-rounds.ts';
-import { hasLargeValues } from './large-value-load.ts';
+import { fitFailover, type Round, withoutDiskFaults } from './draw-round.ts';
+import { LARGE_VALUES } from './loads.ts';
+import { RoundSource } from './round-source.ts';
 import type { ActiveTask, Example, FailureGroup } from './hunt-result.ts';
 import { betterShrunk, getGroupKey, type Tally } from './hunt-tally.ts';
 import { MAX_GROUPS, RoundResults } from './round-results.ts';
@@ -78,7 +71,7 @@ export class HuntLoop {
   readonly #repeatedDirs = new Set<string>();
   /** The requests of the kept runs, by directory. */
   readonly #requests = new Map<string, PlanRequest>();
-  readonly #firstRounds: Round[];
+  readonly #rounds: RoundSource;
   /** The settings of the cluster that the worker which finished last has kept, and its number of rounds. */
   #warm: { readonly request: PlanRequest; readonly rounds: number } | undefined;
   readonly #trials = new TrialQueue<Recipe>(() => this.#wake());
@@ -87,15 +80,12 @@ export class HuntLoop {
   readonly #spentMs = { run: 0, shrink: 0, trial: 0 };
   /** Ends the loop's current wait. */
   #wake = (): void => {};
-  /** How much longer the first rounds without faults have taken than those with faults were planned to take. */
-  #faultlessLeadMs = 0;
-  #drawnRounds = 0;
 
   constructor(options: LoopOptions) {
     this.#options = options;
     this.#results = new RoundResults(options.space.test !== undefined);
     this.jobs = new JobLimit(options.initialJobs, options.jobs);
-    this.#firstRounds = listFirstRounds(random(options.stream).next(), options.space);
+    this.#rounds = new RoundSource(options.space, options.stream);
     if (options.shrink && !options.repeatsExactly)
       this.diagnosis = new Diagnosis({
         ...options,
@@ -168,9 +158,9 @@ export class HuntLoop {
     if (this.tally.groups.length >= MAX_GROUPS)
       this.notes.add(`the hunt ended early, at ${MAX_GROUPS} signatures`);
     const isLate = leftMs <= budgetMs * MAX_SHRINK_SHARE || mustEnd;
-    // The trials wait for the first rounds, because a shallow bug would otherwise hide the others. They then get as much
-    // time as the search, and all of it near the end.
-    const isDue = this.#firstRounds.length === 0 && this.#sumMs('trial') <= this.#sumMs('run');
+    // The trials wait for a round of each disturbance, because a shallow bug would otherwise hide the others. They then get as
+    // much time as the search, and all of it near the end.
+    const isDue = !this.#rounds.isOpening && this.#sumMs('trial') <= this.#sumMs('run');
     if (this.diagnosis?.isActive === true && (isLate || isDue)) {
       const trial = this.#trials.take();
       if (trial !== undefined)
@@ -184,8 +174,7 @@ export class HuntLoop {
     const [first] = waiting;
     if (first !== undefined && leftMs > shortestRunMs && (leftMs <= reservedMs || mustEnd))
       return this.#shrink(...first, leftMs / rounds, stop);
-    // A waiting round without faults may be shorter than any run so far.
-    const minMs = this.#firstRounds.every(hasFaults) ? shortestRunMs : 0;
+    const minMs = this.#rounds.hasShortRound ? 0 : shortestRunMs;
     if (leftMs <= minMs || mustEnd) return undefined;
     const roundMs = Math.max(ROUND_MS, 2 * space.failoverMs);
     const limitMs = Math.min(
@@ -219,12 +208,11 @@ export class HuntLoop {
   }
 
   async #search(limitMs: number, stop: AbortSignal): Promise<void> {
-    const { space, stream } = this.#options;
-    const seed = random(`${stream} ${this.#drawnRounds++}`).next();
+    const { space } = this.#options;
     const { request: previous, rounds = 0 } = this.#warm ?? {};
     this.#warm = undefined;
-    const first = this.#takeFirstRound(limitMs);
-    const drawn = first ?? fitTimeLimit(drawRound(seed, space, previous), space, limitMs);
+    const next = this.#rounds.next(space, limitMs, previous);
+    const { seed, requests: drawn, load, passesOnCluster } = next;
     const { hasNoDisks, reactionMs } = this.#results;
     if (hasNoDisks)
       this.notes.add(
@@ -233,21 +221,12 @@ export class HuntLoop {
     const usable = hasNoDisks ? withoutDiskFaults(drawn, space) : drawn;
     const requests = fitFailover(seed, usable, space, reactionMs);
     // The data of a large-value round is removed together with its cluster.
-    const fresh = drawn.length === 1 && hasLargeValues(drawn[0]);
+    const fresh = load === LARGE_VALUES;
     const startMs = this.elapsedMs;
-    const outcome = await this.#perform({ seed, requests, limitMs, fresh }, stop);
-    if (!hasFaults(drawn)) this.#faultlessLeadMs += this.elapsedMs - startMs;
-    if (outcome?.warm === true && !fresh && first === undefined && rounds + 1 < ROUNDS_PER_CLUSTER)
+    const outcome = await this.#perform({ seed, requests, limitMs, fresh, load }, stop);
+    this.#rounds.finish(next, this.elapsedMs - startMs);
+    if (outcome?.warm === true && passesOnCluster === true && rounds + 1 < ROUNDS_PER_CLUSTER)
       this.#warm = { request: drawn[0], rounds: rounds + 1 };
-  }
-
-  /** Rounds without faults are short, but a system that starts slowly could spend the whole budget on them. */
-  #takeFirstRound(limitMs: number): Round | undefined {
-    const index = this.#faultlessLeadMs > 0 ? this.#firstRounds.findIndex(hasFaults) : 0;
-    const [planned] = this.#firstRounds.splice(Math.max(0, index), 1);
-    const round = planned && fitTimeLimit(planned, this.#options.space, limitMs);
-    if (round && hasFaults(round)) this.#faultlessLeadMs -= (round[0].timeLimitS ?? 0) * 1000;
-    return round;
   }
 
   /** Runs an example alone on a new cluster, if some new failure has occurred only on shared ones. */
@@ -275,7 +254,7 @@ export class HuntLoop {
 
   /** Performs a round and adds its runs to the tally. Returns null if it was aborted. */
   async #perform(
-    round: Pick<RunTask, 'seed' | 'requests' | 'limitMs' | 'fresh'>,
+    round: Pick<RunTask, 'seed' | 'requests' | 'limitMs' | 'fresh' | 'load'>,
     stop: AbortSignal,
   ): Promise<RoundOutcome | null> {
     const { space, settings, dir, pool, known, onRun } = this.#options;

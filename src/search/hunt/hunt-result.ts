@@ -122,6 +122,7 @@ export type Shrunk =
  * operation or a maintenance operation that faults waited for, and a `knob` is a server argument or a protocol option.
  */
 export type FeatureKind =
+  | 'load'
   | 'workload'
   | 'operation'
   | 'mode'
@@ -148,7 +149,7 @@ export interface Coverage {
   /** The number of successful operations. */
   readonly operations: number;
   readonly faults: { readonly injected: number; readonly effective: number };
-  /** The number of pairs of an effective fault and a workload that was checked during it. */
+  /** The number of combinations of an effective fault and a workload that was checked during it. */
   readonly exposures: number;
   /** How often concurrent compare-and-sets expected the same current value. */
   readonly races: number;
@@ -160,6 +161,10 @@ export interface Coverage {
   readonly unsupportedFaults?: readonly RequiredFault[];
   /** What the target declares. A pass is weak unless its runs have tested all of it. */
   readonly declared?: readonly Declaration[];
+  /** On real nodes, the pairs of a load and a disturbance that the hunt covers in turn, such as `large values + restart`. */
+  readonly pairs?: readonly string[];
+  /** The number of runs in which a load met each disturbance, which must have taken effect. */
+  readonly reachedPairs?: Readonly<Record<string, number>>;
   /** The number of runs that a pass needs, if it is not the usual one. */
   readonly minRuns?: number;
   /** The number of leader or view changes, or null if the system reports neither. */

@@ -67,7 +67,7 @@ export function tallyRun(
       races,
       leaderChanges,
       ...given({ reached: run.reached, steps: run.steps, diskSteps: run.diskSteps }),
-      ...given({ excusedExits: run.excusedExits }),
+      ...given({ excusedExits: run.excusedExits, reachedPairs: run.reachedPairs }),
     },
   };
 }
@@ -145,6 +145,9 @@ function addCoverage(a: Coverage, b: Coverage): Coverage {
       namedFaults: a.namedFaults ?? b.namedFaults,
       unsupportedFaults: a.unsupportedFaults ?? b.unsupportedFaults,
       declared: a.declared ?? b.declared,
+      pairs: a.pairs ?? b.pairs,
+      reachedPairs:
+        (a.reachedPairs ?? b.reachedPairs) && addCounts(a.reachedPairs ?? {}, b.reachedPairs ?? {}),
       minRuns: a.minRuns ?? b.minRuns,
       steps: a.steps ?? b.steps,
       gaveUp: a.gaveUp ?? b.gaveUp,

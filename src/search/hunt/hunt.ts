@@ -8,6 +8,8 @@ import { isKnown } from '../../checkers/known-failures.ts';
 import type { ClassifiedRun } from './classify-run.ts';
 import { listDeclarations } from './declarations.ts';
 import { drawRequest } from './draw-request.ts';
+import { hasSingleRuns } from './draw-round.ts';
+import { listPairs, namePair } from './pairs.ts';
 import { limitToGuests } from './guest-space.ts';
 import { HUNT_FILES, HUNT_FORMAT, type HuntProgress, type HuntResult } from './hunt-result.ts';
 import { countUseful } from './hunt-tally.ts';
@@ -91,6 +93,7 @@ export async function hunt(options: HuntOptions, host: HuntHost): Promise<HuntRe
     origin === 'named' && !isDrawn ? kind : [],
   );
   const declared = listDeclarations(space);
+  const pairs = hasSingleRuns(space) ? undefined : listPairs(space).map(namePair);
   const jobs = chooseJobs(options.jobs, setup.context);
   const initialJobs = repeatsExactly(setup.context)
     ? jobs
@@ -140,6 +143,7 @@ export async function hunt(options: HuntOptions, host: HuntHost): Promise<HuntRe
           needsFaults,
           namedFaults,
           declared,
+          ...given({ pairs }),
           ...(unsupportedFaults.length > 0 && { unsupportedFaults }),
           ...(space.test && { minRuns: MIN_TEST_RUNS }),
         },

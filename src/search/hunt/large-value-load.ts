@@ -3,7 +3,7 @@ import type { Random } from '../../base/random.ts';
 import { MIXED_MEAN_BYTES } from '../../runner/payloads/payload-codec.ts';
 import { OPS_PER_LIST } from '../../runner/plan/plan-payloads.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
-import type { WorkloadChoice } from './draw-request.ts';
+import { formatMix, type WorkloadChoice } from './draw-request.ts';
 
 /** These limits assume that every operation writes. About half of them do. */
 const MAX_BYTES = 300e6;
@@ -14,7 +14,7 @@ const ROUND_S = 30;
 const MIN_LARGE_VALUE_BYTES = 4096;
 const TXN_LENGTH = 2;
 
-export const LARGE_VALUE_SIZES = [100_000, 25_000, 'mixed', 'mixed'] as const;
+const LARGE_VALUE_SIZES = [100_000, 25_000, 'mixed', 'mixed'] as const;
 
 export function hasLargeValues({ valueBytes = 0 }: PlanRequest): boolean {
   return valueBytes === 'mixed' || valueBytes >= MIN_LARGE_VALUE_BYTES;
@@ -38,7 +38,6 @@ export function drawLargeValueLoad(
   const opBytes = values * (valueBytes === 'mixed' ? MIXED_MEAN_BYTES : valueBytes);
   const bytesPerSecond = Math.min(MAX_BYTES_PER_SECOND, MAX_BYTES / timeLimitS);
   const rate = Math.max(1, Math.floor(Math.min(MAX_OPS_PER_SECOND, bytesPerSecond / opBytes)));
-  const weights = Object.entries(mix).map((entry) => entry.join('='));
   return {
     valueBytes,
     timeLimitS,
@@ -49,6 +48,6 @@ export function drawLargeValueLoad(
     // With many keys, live values remain in old blocks, which the system must then compact.
     keys: isList ? 10 : 100,
     concurrency: '12',
-    mix: weights.join() || undefined,
+    mix: formatMix(mix),
   };
 }

@@ -133,6 +133,8 @@ export async function surveySystem(setup: TestSetup, budgetMs?: number): Promise
       knobs: isConfigurable ? selectServerSettings(request, context) : {},
       ...given({ steps: surveySteps(nodeCounts, request, context) }),
       largeValueWorkloads: surveyLargeValues(workloads, request, context, skipped),
+      // Others may depend on a cluster that was already running, and a guest's only processor would be the limit.
+      maySaturate: !isAlreadyRunning(request) && !holdsUserData(context) && !request.exact,
       maintenance: listMaintenance(context),
     },
     skipped: [...new Map(skipped.map((entry) => [JSON.stringify(entry), entry])).values()],
@@ -306,17 +308,21 @@ function surveyScripted(
   tolerated: readonly FaultChoice[],
   nodes: readonly NodeName[],
   context: PlanContext,
-): Words[] {
+): Record<string, Words> {
   const options = planScriptOptions(request, context, tolerated);
-  if (typeof options === 'string' || nodes.length < 3) return [];
+  if (typeof options === 'string' || nodes.length < 3) return {};
   const hasMaintenance = listOwnMaintenance(request, context).length > 0;
   const isTolerated = ({ kind, shapes }: FaultChoice): boolean =>
     (kind !== 'disk' || hasMaintenance) &&
     shapes.every((shape) => allowsShape(tolerated, { kind, shape }));
   // The power loss only mounts the disks, without which a catch-up has its other events.
-  return SCRIPTED.map((words) =>
+  const selections = Object.entries(SCRIPTED).map(([kind, words]): [string, Words] => [
+    kind,
     words.filter((word) => options.seesSteps || getKind(word) !== 'power'),
-  ).filter((words) => words.length > 0 && parseNemesis(words).every(isTolerated));
+  ]);
+  return Object.fromEntries(
+    selections.filter(([, words]) => words.length > 0 && parseNemesis(words).every(isTolerated)),
+  );
 }
 
 /** Returns undefined for a workload that the hunt does not use. One that the user named is always used. */
