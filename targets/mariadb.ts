@@ -72,6 +72,8 @@ export const INNODB_SETTINGS: Knobs = {
   flushing: [
     { args: ['--innodb-max-dirty-pages-pct=0.001', '--innodb-max-dirty-pages-pct-lwm=0.001'] },
   ],
+  // The minimum depends on the version, and is at most 6 MB.
+  bufferPool: [{ args: ['--innodb-buffer-pool-size=8M'] }],
   purge: [{ args: ['--innodb-purge-batch-size=1'] }],
 };
 

@@ -52,6 +52,8 @@ const SERVER_SETTINGS: Knobs = {
       (name) => `--setParameter=${name}=${size}`,
     ),
   })),
+  // This is the documented minimum. Eviction begins when a twentieth of the cache is dirty.
+  cache: [{ args: ['--wiredTigerCacheSizeGB=0.256'] }],
   history: [{ args: ['--setParameter=minSnapshotHistoryWindowInSeconds=0'] }],
   yields: [{ args: ['--setParameter=internalQueryExecYieldIterations=1'] }],
 };

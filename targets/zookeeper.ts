@@ -80,6 +80,7 @@ const SERVER_SETTINGS: Knobs = {
   // A large factor makes a follower catch up from the transaction log, and a negative one from a snapshot.
   catchUp: [1000, -1].map((factor) => ({ args: [`-Dzookeeper.snapshotSizeFactor=${factor}`] })),
   groupCommit: [{ args: ['-Dzookeeper.flushDelay=5'] }],
+  responseCache: [{ args: ['-Dzookeeper.maxResponseCacheSize=2'] }],
 };
 
 export default zookeeper('linearizable');
