@@ -129,7 +129,11 @@ export function etcdClient(mode: string, access: Access): Target {
     leader: (nodes) => leader(nodes, access),
     async peek(node, key, signal) {
       const range = { key: keyName(node, key), serializable: true };
-      return { value: decodeRange(await call(node, 'kv/range', range, signal, access)) };
+      const response = await call(node, 'kv/range', range, signal, access);
+      const [entry] = response.kvs ?? [];
+      // etcd's own corruption check hashes both fields, and a compaction changes neither.
+      const ts = entry ? `mod_revision ${entry.mod_revision}, version ${entry.version}` : null;
+      return { value: decodeRange(response), ts };
     },
     async connect(node) {
       const gateway = new Gateway(node, access);

@@ -52,11 +52,11 @@ test.runIf(server)('peek reads the replica of its own server', { timeout: 120_00
   await client.close();
   for (const node of nodes)
     await vi.waitFor(async () => {
-      expect(await nats.peek?.(node, 1, signal)).toEqual({ value: 7 });
+      expect(await nats.peek?.(node, 1, signal)).toEqual({ value: 7, ts: 'sequence 1' });
     }, WAIT);
   // Two of three requests would time out if the server passed them on.
   for (const child of children.slice(1)) child.kill('SIGSTOP');
   for (let i = 0; i < 20; i++)
-    expect(await nats.peek?.(nodes[0]!, 1, signal)).toEqual({ value: 7 });
-  expect(await nats.peek?.(nodes[0]!, 2, signal)).toEqual({ value: null });
+    expect(await nats.peek?.(nodes[0]!, 1, signal)).toEqual({ value: 7, ts: 'sequence 1' });
+  expect(await nats.peek?.(nodes[0]!, 2, signal)).toEqual({ value: null, ts: null });
 });

@@ -16,7 +16,7 @@ import {
 import { decodeValue } from './shared/decode-value.ts';
 import { keyPrefix } from './shared/key-prefix.ts';
 import { onAnyNode } from './shared/run-namespace.ts';
-import { onServerError, ZooKeeper } from './zookeeper/client.ts';
+import { onServerError, type Znode, ZooKeeper } from './zookeeper/client.ts';
 
 const GUARANTEES =
   'https://github.com/apache/zookeeper/blob/release-3.9.4/zookeeper-docs/src/main/resources/markdown/zookeeperInternals.md#consistency-guarantees';
@@ -120,7 +120,12 @@ function zookeeper(mode: string): Target {
       onAnyNode(nodes, (node) => withSession(node, signal, (run) => run.deleteAll())),
     // Opening the session takes a quorum, but the server reads the value from its own data tree.
     peek: (node, key, signal) =>
-      withSession(node, signal, async (run) => ({ value: (await run.get(key)).value })),
+      withSession(node, signal, async (run) => {
+        const { value, mzxid, version } = await run.get(key);
+        // The digest by which the servers compare their data trees covers both fields.
+        const ts = mzxid === undefined ? null : `mzxid 0x${mzxid.toString(16)}, version ${version}`;
+        return { value, ts };
+      }),
     leader,
     async settled(nodes) {
       if ((await leader(nodes)) === undefined) throw new Error('there is no leader');
@@ -239,9 +244,9 @@ class Registers {
   }
 
   /** Reads the server's own copy. An absent register has the value null and no version. */
-  get(key: number): Promise<{ readonly value: Value; readonly version?: number }> {
+  get(key: number): Promise<{ readonly value: Value } & Partial<Omit<Znode, 'data'>>> {
     return this.#zk.get(this.#path(key)).then(
-      ({ data, version }) => ({ value: decodeValue(data), version }),
+      ({ data, ...stat }) => ({ value: decodeValue(data), ...stat }),
       onServerError('NoNode', () => ({ value: null })),
     );
   }

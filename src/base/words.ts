@@ -140,7 +140,7 @@ A write, sync, rename or other change in a node's data directory. hermes can cra
 hermes fuzz --target etcd --nemesis steps
 
 divergent, divergence
-An anomaly in which replicas hold different values for a key after all faults are healed, or for 10 s after an episode. It is reported even if no client observed the difference. The evidence lists the value and timestamp on each node.
+An anomaly in which replicas hold different values or versions for a key after all faults are healed, or for 10 s after an episode. It is reported even if no client observed the difference. The evidence lists the value and version on each node.
 ✘ invalid   key 3: the replicas differ after all faults were healed
 
 duplicate

@@ -292,7 +292,7 @@ describe('final replica states', () => {
       ],
     });
     expect(check(sample('n1'), sample('n2', { ts: '3.2' }))).toMatchObject({
-      anomalies: [{ why: expect.stringContaining('the same value with different timestamps') }],
+      anomalies: [{ why: expect.stringContaining('the same value with different versions') }],
     });
     expect(check(sample('n1'), sample('n2', { ts: null })).valid).toBe(true);
   });

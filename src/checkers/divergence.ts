@@ -1,6 +1,6 @@
 /**
  * Checks whether the replicas agree at the end of a run. After the last fault is healed, every key is read on every
- * node (`FinalSample`). Replicas that hold different values, or the same value with different timestamps, have
+ * node (`FinalSample`). Replicas that hold different values, or the same value with different versions, have
  * diverged, whether or not a client noticed. A run also records a difference that has persisted after an episode.
  */
 import { formatSeconds } from '../base/format.ts';
@@ -52,10 +52,10 @@ function findDivergence(
   samples: readonly FinalSample[],
 ): Anomaly | undefined {
   const values = new Set(samples.map((s) => JSON.stringify(s.value)));
-  const timestamps = new Set(
+  const versions = new Set(
     samples.map((s) => s.ts).filter((ts) => ts !== undefined && ts !== null),
   );
-  if (values.size < 2 && timestamps.size < 2) return undefined;
+  if (values.size < 2 && versions.size < 2) return undefined;
   const replicaStates = samples.map(({ node, value, ts, state }) => ({
     node,
     value,
@@ -66,14 +66,13 @@ function findDivergence(
     ({ node, value, ts }) =>
       `${node} ${JSON.stringify(value)}${ts === undefined || ts === null ? '' : ` (${ts})`}`,
   );
-  const difference =
-    values.size < 2 ? 'the same value with different timestamps' : 'different values';
-  const held = `${difference}: ${descriptions.join(', ')}`;
+  const form = values.size < 2 ? 'the same value with different versions' : undefined;
+  const held = `${form ?? 'different values'}: ${descriptions.join(', ')}`;
   const { episode, time } = samples[0] as FinalSample;
   const why =
     episode === undefined
       ? `After all faults were healed, the replicas hold ${held}.`
       : `After episode ${episode}, the replicas held ${held}. Lag cannot explain this: each of them showed a write that began after the key's only update was acknowledged. The difference persisted while no fault was active, until hermes stopped waiting ${formatSeconds(time, 1)} into the run.`;
   const detail = { nodes: replicaStates, ...given({ episode }) };
-  return { type: 'divergent', key, why, operations: [], detail };
+  return { type: 'divergent', ...given({ form }), key, why, operations: [], detail };
 }

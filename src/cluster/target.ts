@@ -142,7 +142,7 @@ export interface Target<V = Value> {
     node: NodeInfo,
     key: number,
     signal: AbortSignal,
-  ): Promise<Peek<V> | Pick<Peek<V>, 'value'>>;
+  ): Promise<Pick<Peek<V>, 'value'> & Partial<Peek<V>>>;
   /**
    * Whether the keys are replicated independently, as with shards or a quorum for each key, so that a node may show a
    * write although it lacks an earlier one of another key. The replicas are then compared only at the end of a run.
@@ -246,7 +246,10 @@ export interface ProgramFaults {
 /** One replica's local copy of a key. hermes compares the copies at the end of a run. */
 export interface Peek<V = Value> {
   readonly value: V;
-  /** The timestamp of the value in the replica's own notation, or null if the system has no timestamps. */
+  /**
+   * The version or timestamp of the value, in any notation, or null if it has none. It must be the same on all replicas
+   * that have applied the same updates. It reveals an update that was applied twice, which the value may not.
+   */
   readonly ts: string | null;
   /** The protocol state of the key, such as `V` (valid) or `I` (invalid) in Hermes. */
   readonly state: string;

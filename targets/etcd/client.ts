@@ -35,6 +35,7 @@ export interface EtcdMember {
 interface KeyValue {
   readonly value?: string;
   readonly mod_revision: string;
+  readonly version: string;
 }
 
 /** A unary error has `message`, and up to etcd 3.5 a copy of it in `error`. A stream nests the message in `error`. */

@@ -14,7 +14,7 @@ const LOCAL_ONLY = { deny: ['$JS.API.DIRECT.GET.*.>'] };
 export const ROUTE_PERMISSIONS = { import: LOCAL_ONLY, export: LOCAL_ONLY };
 
 /** Rejects while the replica is catching up, because it subscribes to direct gets only afterwards. */
-export function peek(node: NodeInfo, key: number, signal: AbortSignal): Promise<{ value: Value }> {
+export function peek(node: NodeInfo, key: number, signal: AbortSignal): Promise<{ value: Value; ts: string | null }> {
   const { bucket } = getStreams(node);
   const subject = `${bucket.prefix}.${key}`;
   return withConnection(node, {}, signal, async (connection) => {
@@ -25,6 +25,7 @@ export function peek(node: NodeInfo, key: number, signal: AbortSignal): Promise<
     const entry = hasReplica
       ? await getDirectly(connection, `${bucket.name}.${subject}`)
       : await getDirectly(connection, bucket.name, { last_by_subj: subject });
-    return { value: entry?.[1] ?? null };
+    // The leader assigns the sequence number, and a replica that would store a message under another one resets itself.
+    return { value: entry?.[1] ?? null, ts: entry ? `sequence ${entry[0]}` : null };
   });
 }

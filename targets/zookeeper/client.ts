@@ -48,10 +48,18 @@ const SESSION_MS = 6_000;
 const PING_INTERVAL_MS = 1_000;
 /** A response starts with its length, xid, zxid and error code. */
 const HEADER_BYTES = 20;
-/** The offset of the version in a znode's `Stat`. */
+/** The offsets of fields in a znode's `Stat`. */
+const MZXID_OFFSET = 8;
 const VERSION_OFFSET = 32;
 
 type Field = number | bigint | boolean | string | Buffer;
+
+export interface Znode {
+  readonly data: string;
+  /** The transaction that last changed the data. */
+  readonly mzxid: bigint;
+  readonly version: number;
+}
 
 export class ZooKeeper {
   readonly closed: Promise<void>;
@@ -79,10 +87,14 @@ export class ZooKeeper {
     });
   }
 
-  async get(path: string): Promise<{ readonly data: string; readonly version: number }> {
+  async get(path: string): Promise<Znode> {
     const body = await this.#request(TYPE.get, [path, false]);
     const end = 4 + Math.max(0, body.readInt32BE(0));
-    return { data: body.toString('utf8', 4, end), version: body.readInt32BE(end + VERSION_OFFSET) };
+    return {
+      data: body.toString('utf8', 4, end),
+      mzxid: body.readBigInt64BE(end + MZXID_OFFSET),
+      version: body.readInt32BE(end + VERSION_OFFSET),
+    };
   }
 
   /** Sets a znode's data. Fails with BadVersion unless the znode has the given version; -1 matches any version. */

@@ -16,7 +16,7 @@ const FINDINGS: Readonly<Record<string, string>> = {
   panic: 'A node logged an internal error, but kept running.',
   'log-pattern': 'The log of a node has a line that the test forbids.',
   invariant: 'The states of the replicas contradict a rule of their protocol.',
-  divergent: 'The replicas hold different values for the same key.',
+  divergent: 'The replicas hold different values or versions for the same key.',
   stuck: 'The system did not serve again after all faults were healed.',
   'no-recovery': 'The system did not serve again after a fault was healed.',
   outage: 'The system served no client for longer than the test allows.',
