@@ -53,6 +53,14 @@ export const RELEASED_BUGS: readonly ReleasedBug[] = [
     isInLogs: (logs) => logs.values().some((log) => BROKEN_RECORD.test(log)),
   },
   {
+    // SERIALIZABLE misses a conflict with a row that one transaction has inserted and another has updated.
+    name: 'postgres-g2-item',
+    target: 'postgres',
+    faulty: '12.3',
+    fixedIn: ['12.4'],
+    signature: /^G2-item/,
+  },
+  {
     name: 'nats-lost-update',
     target: 'nats',
     faulty: '2.9.10',

@@ -57,6 +57,16 @@ test.each([
   expect(describeRun(system, [type])).toMatch(expected);
 });
 
+test.each([
+  ['12.3', /^resembles: postgres-g2-item.*Test 12\.4 or later/s],
+  ['11.8', /Test 11\.9 or later/],
+  ['11.10', /no finding/],
+  ['13.3', /no finding/],
+])('the G2-item of PostgreSQL %s is compared with the fix of its branch', (version, expected) => {
+  const mode = { name: 'serializable' };
+  expect(describeRun(`postgres ${version}`, ['G2-item'], { mode })).toMatch(expected);
+});
+
 test('a deletion that a watch misses after a restart needs the later fix', () => {
   const faults = [{ kind: 'kill' }];
   expect(describeRun('etcd 3.5.17', ['lost-event'], { faults })).toMatch(/Test 3\.5\.18 or later/);

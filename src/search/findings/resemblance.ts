@@ -40,8 +40,8 @@ export function hasFindings({ system }: Plan): boolean {
 
 /** Returns the nearest release that has the fix, or undefined if `version` already has it. */
 export function findFix(fixedIn: readonly string[], version = ''): string | undefined {
-  const toBranch = (release: string): string => release.split('.').slice(0, 2).join('.');
-  const own = fixedIn.filter((release) => toBranch(release) === toBranch(version));
+  // A branch has two numbers in most systems, but only one since PostgreSQL 10.
+  const own = fixedIn.filter((release) => version.startsWith(release.replace(/\d+$/, '')));
   return (own.length > 0 ? own : fixedIn).find((release) => precedes(version, release));
 }
 

@@ -122,6 +122,18 @@ export const UNREPRODUCED_BUGS: readonly KnownAnomaly[] = [
     source: 'https://github.com/etcd-io/etcd/issues/18810',
   },
   {
+    name: 'postgres-g2-item',
+    system: 'PostgreSQL 12.3',
+    status: 'bug',
+    scope: {
+      systems: ['postgres'],
+      anomalies: ['G2-item'],
+      modes: ['serializable'],
+      fixedIn: ['9.5.23', '9.6.19', '10.14', '11.9', '12.4'],
+    },
+    source: 'https://jepsen.io/analyses/postgresql-12.3',
+  },
+  {
     name: 'nats-rejected-write',
     system: 'NATS 2.9.10 and 2.15.1',
     status: 'bug',
