@@ -116,6 +116,22 @@ test('lists all of 30 failures, and shows all details only with --verbose', () =
   expect(format(result, true)).toContain('kill:9');
 });
 
+test('shows the evidence of each round before a second failure of another', () => {
+  const inRounds = (signature: string, ...rounds: number[]) => {
+    const [example] = group().examples;
+    const examples = rounds.map((endMs) => ({ ...example!, endMs, why: `${signature}@${endMs}` }));
+    return group({ signature, examples });
+  };
+  const groups = [
+    inRounds('a', 1, 2),
+    ...['b', 'c', 'd', 'e', 'f'].map((signature) => inRounds(signature, 1)),
+    ...['g', 'h', 'i', 'j'].map((signature, i) => inRounds(signature, 3 + i)),
+  ];
+  const text = format(hunt({ groups }));
+  expect(text.match(/\w@\d/g)).toEqual(['a@2', 'b@1', 'g@3', 'h@4', 'i@5', 'j@6']);
+  expect(text.match(/hermes fuzz/g)).toHaveLength(5);
+});
+
 test('says that a hunt was interrupted, and why its verdict is unknown', () => {
   const why = 'Too few runs finished.';
   const text = format(

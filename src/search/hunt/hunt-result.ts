@@ -93,6 +93,8 @@ export interface Example {
   /** The run's directory, which contains its `report.html`. */
   readonly dir: string;
   readonly size: PlanSize;
+  /** The time at which the run's round ended, which the concurrent runs on its cluster share. */
+  readonly endMs?: number;
   /** Whether `again` has shown the failure on a new cluster. It is absent if the run had a new cluster to itself. */
   readonly repeated?: boolean;
   /** With `--exact`, whether a replay of the run was identical, or null if there was none. */

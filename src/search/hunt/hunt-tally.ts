@@ -56,7 +56,7 @@ export function tallyRun(
       firstMs: endMs,
       shared: features,
       common: [],
-      examples: recorded === undefined ? [] : [{ ...recorded, why, ...given({ steps }) }],
+      examples: recorded === undefined ? [] : [{ ...recorded, why, endMs, ...given({ steps }) }],
     })),
     coverage: {
       ...EMPTY_TALLY.coverage,
