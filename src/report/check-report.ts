@@ -9,7 +9,7 @@ import {
 } from '../checkers/analyze/check-argument.ts';
 import type { CheckDocument } from '../checkers/analyze/check-document.ts';
 import { narrowPlan } from '../runner/plan/caveat.ts';
-import type { Line } from './text.ts';
+import type { ContextLine, Line } from './text.ts';
 import { verdictText } from './verdict-text.ts';
 
 /** The result for a file that could not be read. */
@@ -61,7 +61,7 @@ export function countVerdicts(reports: readonly (FileReport | FileFailure)[]): s
 }
 
 /** Returns the caveat and the resembling findings of an invalid run. Other checks do not load the findings. */
-export async function readFailureContext({ located, checked }: FileReport): Promise<Line[]> {
+export async function readFailureContext({ located, checked }: FileReport): Promise<ContextLine[]> {
   const { verdict } = checked;
   if (located.run === undefined || verdict.valid !== false) return [];
   const { readPlan, readResults } = await import('../runner/run/results/read-run.ts');
@@ -76,7 +76,7 @@ export function reportText(
   { located, checked, document, tryLine, page, drawings }: FileReport,
   color: boolean,
   verbose = false,
-  context: readonly Line[] = [],
+  context: readonly ContextLine[] = [],
 ): string {
   const { verdict, shown, outcomes } = checked;
   const extraLines: Line[] = document.notes.map((note): Line => ['note', note]);

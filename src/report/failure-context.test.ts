@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest';
 import { checkHistory } from '../checkers/check.ts';
 import { parseTestHistory } from '../checkers/history.case.ts';
-import type { Invalid } from '../checkers/verdict.ts';
+import type { Anomaly, Invalid } from '../checkers/verdict.ts';
 import type { Plan } from '../runner/plan/plan.ts';
 import { findFix } from '../search/findings/resemblance.ts';
 import { SYSTEM_FINDINGS, UNREPRODUCED_BUGS } from '../search/findings/system-findings.ts';
 import { describeFailureContext } from './failure-context.ts';
+import { verdictText } from './verdict-text.ts';
 
 function describeRun(name: string, types: readonly string[], more: object = {}): string {
   const [system, version] = name.split(' ');
@@ -87,6 +88,28 @@ test.each(['2.9.10', '2.15.1'])('NATS %s resembles its rejected write, and no ot
   };
   expect(describeRead(1)).toMatch(/^resembles,nats-rejected-write.*\n.*nats-rejected-write\.md$/);
   expect(describeRead(2)).toContain('no finding');
+});
+
+test('a finding stands only below the anomaly that it explains', () => {
+  const faults = [{ kind: 'partition' }];
+  const build = { version: '2.15.1' };
+  const plan = { system: 'nats', build, workload: {}, faults } as unknown as Plan;
+  const history = parseTestHistory('0 invoke read\n0 ok read 1');
+  const other = { type: 'divergent', why: 'The replicas differ.', operations: [] };
+  const rejected = {
+    ...other,
+    type: 'nonlinearizable',
+    why: 'It failed, so it must not have taken effect.',
+  };
+  const format = (...anomalies: Anomaly[]): string => {
+    const verdict = { valid: false, checker: '', operations: 1, keys: 1, anomalies } as const;
+    return verdictText({ verdict, history, context: describeFailureContext(plan, anomalies) });
+  };
+  expect(format(rejected, other)).toMatch(
+    /taken effect.*resembles +nats-rejected-write.*replicas differ.*for 1 of the 2 anomalies, no finding/s,
+  );
+  const crash = { ...other, type: 'crash' };
+  expect(format(other, crash, rejected)).not.toContain('nats-rejected-write');
 });
 
 test('every bug names its fix, or the latest release without one', () => {

@@ -1,4 +1,5 @@
 /** Says whether a failure is documented behaviour, a known bug or neither, and what to do next. */
+import { count } from '../base/format.ts';
 import { isCrash } from '../checkers/signature.ts';
 import { findCaveat, type NarrowedPlan } from '../runner/plan/caveat.ts';
 import type { Plan } from '../runner/plan/plan.ts';
@@ -8,9 +9,10 @@ import {
   hasFindings,
   isPhantom,
   listResemblingFindings,
+  type Resemblance,
   type Symptom,
 } from '../search/findings/resemblance.ts';
-import { labelRows, type Line, withText } from './text.ts';
+import { type ContextLine, labelRows, type Line, withText } from './text.ts';
 
 type AnomalyTypes = readonly Symptom[];
 
@@ -27,31 +29,54 @@ export function describeFailureContext(
   plan: NarrowedPlan,
   anomalies: AnomalyTypes,
   ofRun: AnomalyTypes = anomalies,
-): Line[] {
+): ContextLine[] {
   if (!anomalies.every(({ type }) => ofRun.some((each) => each.type === type))) return [];
   const lines = describeKnownCauses(plan, anomalies);
-  if (lines.length > 0 || !isPromiseViolated(plan, anomalies)) return lines;
+  // A line without anomalies concerns all of them.
+  const unexplained = anomalies.filter((each) =>
+    lines.every(([, , own]) => own?.has(each) === false),
+  );
+  if (!isPromiseViolated(plan, unexplained)) return lines;
   const system = [plan.system, plan.build?.version].filter(Boolean).join(' ');
+  const share =
+    lines.length === 0
+      ? ''
+      : `for ${count(unexplained.length)} of the ${count(anomalies.length)} anomalies, `;
   return [
+    ...lines,
     [
       'resembles',
-      `no finding that hermes knows, nor documented behaviour, so this is probably a bug of ${system}`,
+      `${share}no finding that hermes knows, nor documented behaviour, so this is probably a bug of ${system}`,
     ],
     ['try next', 'Test the latest release, and reduce the run with hermes shrink.'],
   ];
 }
 
 /** Returns the caveat and the resembling findings, if there are any. */
-export function describeKnownCauses(plan: NarrowedPlan, anomalies: AnomalyTypes): Line[] {
+export function describeKnownCauses(plan: NarrowedPlan, anomalies: AnomalyTypes): ContextLine[] {
   const caveat = describeCaveat(plan, anomalies);
-  const findings = listResemblingFindings(plan, anomalies).slice(0, MAX_FINDINGS);
-  const rows = findings.flatMap((finding) => [describeFinding(finding), finding.source]);
-  return withText([
-    ['caveat', caveat],
-    ...labelRows('resembles', rows),
-    // A caveat already names the mode to try.
-    ['try next', caveat === undefined ? suggestNextStep(findings, plan) : undefined],
-  ]);
+  const findings = listResemblingFindings(plan, anomalies);
+  const describe = (selected: readonly Resemblance[]): Line[] =>
+    withText([
+      ...labelRows(
+        'resembles',
+        selected.flatMap((each) => [describeFinding(each), each.source]),
+      ),
+      // A caveat already names the mode to try.
+      ['try next', caveat === undefined ? suggestNextStep(selected, plan) : undefined],
+    ]);
+  const common = findings.filter(({ explained }) => explained.size === anomalies.length);
+  if (common.length > 0)
+    return [...withText([['caveat', caveat]]), ...describe(common.slice(0, MAX_FINDINGS))];
+  const byFindings = Map.groupBy(anomalies, (anomaly) =>
+    findings.map(({ explained }) => explained.has(anomaly)).join(),
+  );
+  const partial = [...byFindings.values()].flatMap((same) => {
+    const own = new Set(same);
+    const selected = findings.filter(({ explained }) => own.isSubsetOf(explained));
+    return describe(selected.slice(0, MAX_FINDINGS)).map((line): ContextLine => [...line, own]);
+  });
+  return [...withText([['caveat', caveat]]), ...partial];
 }
 
 function describeCaveat(plan: Plan, anomalies: AnomalyTypes): string | undefined {

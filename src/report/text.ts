@@ -14,6 +14,16 @@ export { COLUMNS };
 /** A line of a summary: its label and its text. */
 export type Line = readonly [label: Label, text: string];
 
+/** A line about the causes of a failure. If it names anomalies, it concerns only those and belongs beside each. */
+export type ContextLine = readonly [...Line, anomalies?: ReadonlySet<object>];
+
+/** Returns the lines that belong beside an anomaly or, without one, those that concern the whole failure. */
+export function selectContext(lines: readonly ContextLine[], anomaly?: object): Line[] {
+  return lines
+    .filter(([, , own]) => (anomaly === undefined ? own === undefined : own?.has(anomaly)))
+    .map(([label, text]) => [label, text]);
+}
+
 /** Drops the lines that have no text. */
 export function withText(
   lines: readonly (readonly [label: Label, text: string | undefined])[],

@@ -20,11 +20,13 @@ import { describeValidProperties, propertyLines } from './property-text.ts';
 import { modelLines, transactionLines, describeValidTransactions } from './transaction-text.ts';
 import {
   COLUMNS,
+  type ContextLine,
   formatUnwrapped,
   type Line,
   labelled,
   labelRows,
   painter,
+  selectContext,
   withText,
 } from './text.ts';
 import { violationLines } from './violation-text.ts';
@@ -41,7 +43,7 @@ export interface VerdictTextInput {
   /** The checked history, which supplies the timeline and the faults near an anomaly. */
   readonly history: History;
   /** Lines that follow the evidence of an invalid verdict, and say whether the failure is known. */
-  readonly context?: readonly Line[];
+  readonly context?: readonly ContextLine[];
   /** Lines to append, such as the files and the repeat command. */
   readonly more?: readonly Line[];
   /** Shortens the lines below a valid verdict. */
@@ -62,7 +64,7 @@ export function verdictText(input: VerdictTextInput): string {
     verdict.valid === true
       ? [verdictLine(verdict)]
       : verdict.valid === false
-        ? addContext(invalidLines(verdict, history), context)
+        ? addContext(invalidLines(verdict, history, context), selectContext(context))
         : unknownLines(verdict);
   const internals = verbose ? listInternals(verdict) : [];
   const compared = comparisonLines(verdict.comparison, verdict.valid === true);
@@ -168,7 +170,11 @@ function unknownLines({ why, detail, keys, properties, comparison }: Unknown): s
 const MAX_SHOWN_ANOMALIES = 2;
 const MAX_COUNTED_SIGNATURES = 5;
 
-function invalidLines(verdict: Invalid, history: History): string[] {
+function invalidLines(
+  verdict: Invalid,
+  history: History,
+  context: readonly ContextLine[],
+): string[] {
   const { consistency, properties, comparison } = verdict;
   const anomalies = interleaveSignatures(
     verdict.anomalies.filter(({ type }) => type !== NOT_ATOMIC),
@@ -183,7 +189,7 @@ function invalidLines(verdict: Invalid, history: History): string[] {
             ...indented(`${anomaly.why} The evidence is the same.`),
             '',
           ]
-        : anomalyLines(anomaly, history),
+        : [...anomalyLines(anomaly, history), ...findingLines(anomaly, context)],
     );
   if (comparison?.differences.length) {
     const label = comparison.atomic === undefined ? '? unknown' : '✘ invalid';
@@ -198,6 +204,11 @@ function invalidLines(verdict: Invalid, history: History): string[] {
     ...propertyLines(properties),
   ];
   return [...shown, ...lines.flatMap(labelled)];
+}
+
+function findingLines(anomaly: Anomaly, context: readonly ContextLine[]): string[] {
+  const lines = selectContext(context, anomaly).flatMap(labelled);
+  return lines.length === 0 ? [] : [...lines, ''];
 }
 
 /** Counts the anomalies that are not shown, and those of each signature that is not shown at all. */

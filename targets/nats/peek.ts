@@ -14,7 +14,11 @@ const LOCAL_ONLY = { deny: ['$JS.API.DIRECT.GET.*.>'] };
 export const ROUTE_PERMISSIONS = { import: LOCAL_ONLY, export: LOCAL_ONLY };
 
 /** Rejects while the replica is catching up, because it subscribes to direct gets only afterwards. */
-export function peek(node: NodeInfo, key: number, signal: AbortSignal): Promise<{ value: Value; ts: string | null }> {
+export function peek(
+  node: NodeInfo,
+  key: number,
+  signal: AbortSignal,
+): Promise<{ value: Value; ts: string | null }> {
   const { bucket } = getStreams(node);
   const subject = `${bucket.prefix}.${key}`;
   return withConnection(node, {}, signal, async (connection) => {

@@ -7,7 +7,7 @@ import { printable } from '../../base/printable.ts';
 import { formatTimeLeft } from '../../base/time-left.ts';
 import { LINEARIZABLE_UPDATES } from '../../checkers/check-names.ts';
 import { describeKnownCauses } from '../../report/failure-context.ts';
-import { labelled } from '../../report/text.ts';
+import { labelled, selectContext } from '../../report/text.ts';
 import type { Progress, OnlineViolation } from '../../runner/run/run-record.ts';
 import type { FuzzObserver } from '../../runner/fuzz-types.ts';
 import { outcomeTexts } from '../../runner/run/load/tally.ts';
@@ -155,7 +155,9 @@ export function violationText(
   const context = plan && !isAssertion ? describeKnownCauses(plan, [{ type: `non${check}` }]) : [];
   return [
     `  ✘ invalid since ${formatSeconds(timeNs, 1)}: ${what}`,
-    ...context.flatMap(labelled).map((line) => `  ${line}`),
+    ...selectContext(context)
+      .flatMap(labelled)
+      .map((line) => `  ${line}`),
     `    ${next}`,
   ].join('\n');
 }

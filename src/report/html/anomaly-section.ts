@@ -12,6 +12,7 @@ import { type AnomalyWalk, type CheckSettings, walkAnomaly } from '../../checker
 import { cycleFigure } from '../charts/cycle-figure.ts';
 import { formatMoment } from '../event-text.ts';
 import { faultsNearAnomaly } from '../faults-near.ts';
+import { type ContextLine, selectContext } from '../text.ts';
 import { type ShownTransaction, casesIn, edgesIn, transactionsIn } from '../transaction-text.ts';
 import { headline, describeEvidenceSize, isNonlinearizable } from '../verdict-text.ts';
 import { type Html, type Part, html, trusted } from './html.ts';
@@ -19,6 +20,7 @@ import { formatResult, formatInvocation, displayValue } from './operations.ts';
 import type { ReportInput } from './report-input.ts';
 import { stepsFigure } from './steps-figure.ts';
 import { table } from './tables.ts';
+import { renderContext } from './verdict-section.ts';
 import { describeStates, walkSection } from './walk-section.ts';
 import { type Window, type WindowOperation, selectWindow } from './window.ts';
 import { type WindowContext, windowFigure, windowLegend, windowScale } from './window-figure.ts';
@@ -38,6 +40,7 @@ export interface AnomalyContext extends Pick<WindowContext, 'faults' | 'timed'> 
    * The checker settings, or undefined if `operations` is incomplete, in which case no step-by-step view is rendered.
    */
   readonly checkSettings: CheckSettings | undefined;
+  readonly causes: readonly ContextLine[];
 }
 
 /** Renders the anomalies, or returns undefined if there are none. */
@@ -89,7 +92,7 @@ function renderAnomaly(anomaly: Anomaly, context: AnomalyContext, only: boolean)
     <p>
       ${violation.length > 0 ? '' : casesIn(anomaly).length > 0 ? String(detail['introduction']) : chart === undefined ? anomaly.why : cycleIntroduction(anomaly)}
     </p>
-    ${stepsFigure(anomaly)}
+    ${renderContext(selectContext(context.causes, anomaly))} ${stepsFigure(anomaly)}
     ${typeof totalOperations === 'number' && html`<p class="soft">${describeEvidenceSize(anomaly, totalOperations)}</p>`}
     ${chart !== undefined && html`<figure><div class="wide" tabindex="0">${trusted(chart)}</div></figure>`}
     ${chart === undefined && txns.map(({ name, text }) => html`<p><b>${name}</b> ${text}</p>`)}

@@ -24,7 +24,13 @@ import {
   operationsTable,
   propertiesTable,
 } from './tables.ts';
-import { describeRun, factsSection, verdictSection, formatVerdictLine } from './verdict-section.ts';
+import {
+  describeRun,
+  factsSection,
+  listCauses,
+  verdictSection,
+  formatVerdictLine,
+} from './verdict-section.ts';
 import { NOT_ATOMIC } from '../../checkers/serial/serial-events.ts';
 import { serialSection } from './serial-section.ts';
 
@@ -42,7 +48,7 @@ export function runPage(input: ReportInput): string {
   return page(
     `${formatVerdictLine(verdict)} · ${describeRun(input)}`,
     html`${verdictSection(input)}
-      ${anomaliesSection(anomalies, { history: input.history, operations, faults, timed, checkSettings: settings })}
+      ${anomaliesSection(anomalies, { history: input.history, operations, faults, timed, checkSettings: settings, causes: listCauses(input) })}
       ${serialSection(input)} ${factsSection(input)} ${propertiesTable(verdict.properties)}
       ${isComplete && timed && axisSection(series, operations, input)}
       ${input.logs !== undefined && logsSection(input.logs, input, series, operations)}

@@ -9,7 +9,7 @@ import { outcomeTexts } from '../../runner/run/load/tally.ts';
 import type { Results } from '../../runner/run/results/results.ts';
 import type { VerdictDocument } from '../../checkers/analyze/verdict-document.ts';
 import { modelLines } from '../transaction-text.ts';
-import { labelRows, type Line, withText } from '../text.ts';
+import { labelRows, type ContextLine, type Line, selectContext, withText } from '../text.ts';
 import { listMaintenanceLines, listCrashPointLines } from '../disk-operations.ts';
 import {
   leadersText,
@@ -110,17 +110,17 @@ function renderMissedCrashPoints({ results }: ReportInput): Html | undefined {
   </details>`;
 }
 
-function listContext({ plan, verdict, results }: ReportInput): Line[] {
-  const signatures = labelRows('signature', listSignatures(verdict));
-  if (plan === undefined || verdict.valid !== false) return signatures;
-  const narrowed = narrowPlan(plan, results);
-  return [
-    ...describeFailureContext(narrowed, verdict.anomalies, results?.anomalies),
-    ...signatures,
-  ];
+function listContext(input: ReportInput): Line[] {
+  const signatures = labelRows('signature', listSignatures(input.verdict));
+  return [...selectContext(listCauses(input)), ...signatures];
 }
 
-function renderContext(lines: readonly Line[]): Html | undefined {
+export function listCauses({ plan, verdict, results }: ReportInput): ContextLine[] {
+  if (plan === undefined || verdict.valid !== false) return [];
+  return describeFailureContext(narrowPlan(plan, results), verdict.anomalies, results?.anomalies);
+}
+
+export function renderContext(lines: readonly Line[]): Html | undefined {
   const rows = lines.map(
     ([label, text]) =>
       html`<dt>${label}</dt>

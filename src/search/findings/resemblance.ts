@@ -9,16 +9,20 @@ import { SYSTEM_FINDINGS, UNREPRODUCED_BUGS } from './system-findings.ts';
 /** An anomaly, or as much of it as is known while the run is in progress. */
 export type Symptom = Pick<Anomaly, 'type'> & Partial<Pick<Anomaly, 'why' | 'detail'>>;
 
+/** A finding, with the anomalies of a run that it explains. */
+export type Resemblance = KnownAnomaly & { readonly explained: ReadonlySet<Symptom> };
+
+/** Returns the findings that explain at least one of the anomalies. */
 export function listResemblingFindings(
   plan: NarrowedPlan,
   anomalies: readonly Symptom[],
-): KnownAnomaly[] {
-  return [...UNREPRODUCED_BUGS, ...SYSTEM_FINDINGS].filter(
-    ({ scope }) =>
-      scope !== undefined &&
-      isInScope(plan, scope) &&
-      anomalies.some((anomaly) => isExplained(anomaly, scope)),
-  );
+): Resemblance[] {
+  return [...UNREPRODUCED_BUGS, ...SYSTEM_FINDINGS].flatMap((finding) => {
+    const { scope } = finding;
+    if (scope === undefined || !isInScope(plan, scope)) return [];
+    const explained = new Set(anomalies.filter((anomaly) => isExplained(anomaly, scope)));
+    return explained.size === 0 ? [] : { ...finding, explained };
+  });
 }
 
 /** Returns whether an operation observed a value that no successful or indeterminate update has written. */
