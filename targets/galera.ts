@@ -8,6 +8,7 @@ import {
   createTable,
   dropDatabase,
   flushLogs,
+  listObjects,
   openSession,
   peekMysql,
   resizeRedoLog,
@@ -140,6 +141,7 @@ function galera(mode: string): Target {
       await createTable(nodes, signal);
       await awaitReplication(connect, nodes, signal);
     },
+    listObjects,
     teardown: dropDatabase,
     async settled(nodes, signal) {
       await Promise.all(nodes.map((node) => checkNode(node, signal, nodes.length)));

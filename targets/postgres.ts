@@ -16,6 +16,7 @@ import { withConnection } from './shared/message-client.ts';
 import { overrideLogin, PostgresClient, POSTGRES_UPSERT } from './postgres/client.ts';
 import { needsNamespace, runNamespace } from './shared/run-namespace.ts';
 import {
+  listTable,
   LONG_FORK_CAVEAT,
   selectKey,
   SQL_COLUMNS,
@@ -171,6 +172,10 @@ function postgres(mode: string): Target {
       await execute(primary, create, signal);
       await settled(nodes, signal);
     },
+    listObjects: (node, signal) =>
+      withConnection(PostgresClient.open(node, signal), signal, (client) =>
+        listTable(client, sqlKeys(node)),
+      ),
     async teardown(nodes, signal) {
       const primary = nodes[0] as NodeInfo;
       await execute(primary, `DROP TABLE IF EXISTS ${runNamespace(primary)}`, signal);

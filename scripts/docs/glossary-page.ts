@@ -31,7 +31,7 @@ export const DEFINED_ELSEWHERE: Readonly<Record<string, string>> = {
   '[Serial runs](serial-runs.md)': 'masked, serial run',
   '[Steps](steps.md)': 'experiment, race, relay, step, triggered fault',
   '[Suites](../guides/suites.md)': 'suite',
-  '[Targets](targets.md)': 'maintenance operation, server setting, target',
+  '[Targets](targets.md)': 'lost-object, maintenance operation, server setting, target',
   '[Test files](tests.md)':
     'action, always, assertion, custom, eventually, http, no-recovery, observation, preflight, settle, sometimes, test file',
   '[Tutorial](../guides/tutorial.md)': 'seed',

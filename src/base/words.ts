@@ -364,6 +364,10 @@ lost, reset
 A reason for an unknown verdict: all members were down at the same time, and none had the data on disk. The replicas then reject every operation with LOST instead of serving an empty store. The command hermes cluster reset accepts the loss and starts again with no data. As an anomaly of a set, queue or log, lost means that an acknowledged element has disappeared. In the run of a test file, a reset is an experiment or a triggered fault that breaks a connection.
 hermes fuzz --nodes 3 --nemesis kill:all --option durable=false
 
+lost-object
+An anomaly in which every node reports an object that the set-up created, such as a table or a stream, as not found at the end of a run. It is not checked under faults that have a caveat, nor under crashes of a system that does not declare its data durable.
+✘ invalid   all nodes have lost an object of the set-up
+
 lost-update, lost update
 An anomaly in which two transactions read the same version of a key and both write to it, so that one overwrites the other without seeing it. Snapshot isolation, repeatable read and all stronger models forbid it.
 T1: read x → 4, write x 5

@@ -62,6 +62,7 @@ export class ClusterSystem implements System {
   readonly infos: readonly NodeInfo[];
   readonly capabilities: Capabilities;
   readonly peek?: NonNullable<System['peek']>;
+  readonly listObjects?: NonNullable<System['listObjects']>;
   readonly settled?: NonNullable<System['settled']>;
   readonly leader?: NonNullable<System['leader']>;
   readonly exec?: NonNullable<System['exec']>;
@@ -110,6 +111,7 @@ export class ClusterSystem implements System {
     options.client.onEvent = (event) => this.#receive(event as SystemEvent | ProcessEvent);
     void options.client.closed.then(() => this.#onSupervisorExit());
     if (options.target.peek !== undefined) this.peek = this.#peek;
+    if (options.target.listObjects !== undefined) this.listObjects = this.#listObjects;
     if (options.target.settled !== undefined || this.#outlivesRun) this.settled = this.#settled;
     const { target, client } = options;
     if (client.name !== '') {
@@ -389,6 +391,14 @@ export class ClusterSystem implements System {
       (copy) => done({ ts: null, state: '', value: null, ...copy }),
       (error: unknown) => done({ error: describeError(error) }),
     );
+  };
+
+  readonly #listObjects: NonNullable<System['listObjects']> = async (node) => {
+    const { target, clientTimeoutMs = 0 } = this.#options;
+    const timeout = abortAfter(Math.max(PEEK_TIMEOUT_MS, clientTimeoutMs));
+    const signal = AbortSignal.any([timeout, this.#stopping.signal]);
+    const objects = target.listObjects?.(findNode(this.infos, node), signal);
+    return raceAbort(Promise.resolve(objects ?? []), signal);
   };
 
   readonly #maintain: NonNullable<System['maintain']> = async (node, operation) => {

@@ -57,6 +57,8 @@ export interface System {
   isLeaderless?(): Promise<boolean>;
   /** Resolves with the leader of each group of nodes that has one. A simulated system does not have it. */
   listLeaders?(): Promise<readonly NodeName[]>;
+  /** Resolves with the set-up's objects that a node has. It is present only if the target has `listObjects`. */
+  listObjects?(node: NodeName): Promise<readonly string[]>;
   /** Reads a replica's local copy of a key. It is present only if the target has `peek`. */
   peek?(node: NodeName, key: number, done: (peek: Peek | { readonly error: string }) => void): void;
   /**

@@ -71,6 +71,11 @@ export interface Target<V = Value> {
    */
   setup?(nodes: readonly NodeInfo[], signal: AbortSignal): Promise<void>;
   /**
+   * Returns the objects that `setup` has created and that the node has, such as `table accounts`. Omit an object only if
+   * the node definitely reports it as not found, and reject after any other error. A run is invalid if all nodes have lost one.
+   */
+  listObjects?(node: NodeInfo, signal: AbortSignal): Promise<readonly string[]>;
+  /**
    * Removes the data that this run created, and nothing else. It is called at the end of a run on nodes that hermes
    * did not start (`--address`, or `--cluster` with `isolatesRuns`), even if `setup` or the run failed.
    */

@@ -266,6 +266,8 @@ export function headline({ type, form, key, detail }: Anomaly): string {
         : `the assertion "${form}" was violated`;
     case NOT_ATOMIC:
       return `the ${form} matches no serial order`;
+    case 'lost-object':
+      return 'all nodes have lost an object of the set-up';
     case 'no-recovery':
       return 'the system did not recover from the faults';
     case 'failed-command':

@@ -10,6 +10,7 @@ import { MYSQL_DIALECT, MysqlClient } from './client.ts';
 import { needsNamespace, onAnyNode, runNamespace } from '../shared/run-namespace.ts';
 import type { SqlConnection } from '../sql/connection.ts';
 import {
+  listTable,
   selectKey,
   SQL_COLUMNS,
   SQL_TABLE,
@@ -41,6 +42,12 @@ export async function createTable(nodes: readonly NodeInfo[], signal: AbortSigna
       `CREATE TABLE IF NOT EXISTS ${sqlKeys(node).table} ${SQL_COLUMNS.mysql} ENGINE = InnoDB`,
     );
   });
+}
+
+export function listObjects(node: NodeInfo, signal: AbortSignal): Promise<string[]> {
+  return withConnection(MysqlClient.open(node, signal), signal, (client) =>
+    listTable(client, sqlKeys(node)),
+  );
 }
 
 export function dropDatabase(nodes: readonly NodeInfo[], signal: AbortSignal): Promise<void> {

@@ -17,6 +17,7 @@ import {
   purgeSubjects,
   findLeader,
   getStreams,
+  listExisting,
   requireCurrent,
   type Streams,
   updateStreams,
@@ -94,8 +95,13 @@ export function natsClient(
     modes: MODES,
     forOperations(operations) {
       const needsConsumer = operations.includes('dequeue') || operations.includes('enqueue');
-      const { setup, teardown, settled } = natsClient(mode, login, replicas, needsConsumer);
-      return { ...this, setup, teardown, settled } as Target;
+      const { setup, listObjects, teardown, settled } = natsClient(
+        mode,
+        login,
+        replicas,
+        needsConsumer,
+      );
+      return { ...this, setup, listObjects, teardown, settled } as Target;
     },
     // An election starts 4 to 9 s after the last heartbeat.
     failoverMs: 9_000,
@@ -117,6 +123,7 @@ export function natsClient(
         }),
       );
     },
+    listObjects: (node, signal) => withStreams(node, signal, listExisting),
     teardown: (nodes, signal) =>
       onAnyNode(nodes, async (node) => {
         if (node.sharedWith === undefined) return withStreams(node, signal, deleteStreams);

@@ -14,6 +14,7 @@ const LOGIN_REJECTED = /authorization violation|permissions violation/i;
 /** The `err_code` values of the JetStream API that the client handles. */
 export const ERROR_CODES = {
   unavailable: 10_008,
+  noConsumer: 10_014,
   noMessage: 10_037,
   noStream: 10_059,
   wrongLastSequence: 10_071,

@@ -96,6 +96,22 @@ function exists(connection: NatsConnection, name: string): Promise<boolean> {
   );
 }
 
+/** Returns those of the streams and the consumer that exist. Only a leader reports one as not found. */
+export async function listExisting(
+  connection: NatsConnection,
+  streams: Streams,
+): Promise<string[]> {
+  const listStream = async ({ name }: Stream): Promise<string[]> =>
+    (await exists(connection, name)) ? [`stream ${name}`] : [];
+  const consumer = describeConsumer(connection, streams).then(
+    () => [`consumer ${streams.consumer}`],
+    (error: Error) =>
+      hasCode(error, 'noConsumer') || hasCode(error, 'noStream') ? [] : Promise.reject(error),
+  );
+  const { bucket, log, queue } = streams;
+  return (await Promise.all([...[bucket, log, queue].map(listStream), consumer])).flat();
+}
+
 /** Creates the consumer. It is idempotent. */
 export async function createConsumer(
   connection: NatsConnection,

@@ -61,6 +61,9 @@ const POSSIBLY_COMMITTED = /operation expired|expired or aborted/i;
  */
 const UNAVAILABLE = /^(08|57)/;
 
+/** The states with which PostgreSQL and MariaDB report that a table, or its database, does not exist. */
+const UNDEFINED_TABLE: ReadonlySet<string> = new Set(['42P01', '42S02']);
+
 /** MySQL's errors for a write on a read-only server. They have the general SQLSTATE HY000 instead of 25006. */
 const MYSQL_READ_ONLY: ReadonlySet<number> = new Set([1290, 1836]);
 
@@ -187,6 +190,17 @@ function isReadOnly(error: unknown): boolean {
 
 function isConflict(error: unknown): boolean {
   return error instanceof SqlError && CONFLICTS.has(error.state);
+}
+
+/** Implements `Target.listObjects`. */
+export async function listTable(session: SqlSession, { table }: SqlKeys): Promise<string[]> {
+  try {
+    await session.query(`SELECT 1 FROM ${table} LIMIT 1`);
+    return [`table ${table}`];
+  } catch (error) {
+    if (error instanceof SqlError && UNDEFINED_TABLE.has(error.state)) return [];
+    throw error;
+  }
 }
 
 /** Reads a register or a list. An absent key reads as null. */

@@ -27,6 +27,7 @@ const RUN_ANOMALIES: ReadonlySet<string> = new Set([
   'invariant',
   'stuck',
   'outage',
+  'lost-object',
   'damaged-value',
 ]);
 

@@ -17,6 +17,7 @@ const FINDINGS: Readonly<Record<string, string>> = {
   'log-pattern': 'The log of a node has a line that the test forbids.',
   invariant: 'The states of the replicas contradict a rule of their protocol.',
   divergent: 'The replicas hold different values or versions for the same key.',
+  'lost-object': 'A table, stream or other object that the set-up had created no longer exists.',
   stuck: 'The system did not serve again after all faults were healed.',
   'no-recovery': 'The system did not serve again after a fault was healed.',
   outage: 'The system served no client for longer than the test allows.',

@@ -4,7 +4,7 @@ import { NO_RECOVERY } from '../../checkers/assertions/check-recovery.ts';
 import { NOT_ATOMIC } from '../../checkers/serial/serial-events.ts';
 import type { Anomaly, Remainder, Unknown, Verdict } from '../../checkers/verdict.ts';
 
-const STUCK: ReadonlySet<string> = new Set(['stuck', NO_RECOVERY]);
+const STUCK: ReadonlySet<string> = new Set(['stuck', 'lost-object', NO_RECOVERY]);
 export const RECOVERY_REASONS: ReadonlySet<string> = new Set(['not-recovered', 'not-served']);
 
 export type Doubt = Pick<Unknown, 'reason' | 'why' | 'detail'>;

@@ -71,6 +71,8 @@ export interface RunExtension {
   finish?(): void;
   /** The work that the extension has done beside the workload's operations. */
   readonly totals?: Pick<RunRecord, 'bulkBytes' | 'maintenance'>;
+  /** Returns the anomalies that the extension has found outside the history. */
+  listAnomalies?(): readonly Anomaly[];
   /** Returns what the run must show in order to pass. That must not depend on how far the run got. */
   listRequirements?(): readonly Requirement[];
   listEvidence?(): readonly Evidence[];

@@ -141,6 +141,8 @@ export interface RunRecord {
   /** The time from the first operation to the end of the replica comparison. */
   readonly durationNs: number;
   readonly notes: readonly string[];
+  /** The anomalies that the run's extensions have found outside the history. */
+  readonly anomalies?: readonly Anomaly[];
   /** The requirements of the run's extensions, and the evidence for them. */
   readonly requirements?: readonly Requirement[];
   readonly evidence?: readonly Evidence[];

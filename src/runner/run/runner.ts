@@ -301,6 +301,7 @@ export class Runner {
         ...(this.#interruption === 'cut short' ? [FINAL_CHECKS] : []),
         ...this.#extensions.flatMap((each) => each.listRequirements?.() ?? []),
       ],
+      anomalies: this.#extensions.flatMap((each) => each.listAnomalies?.() ?? []),
       evidence: this.#extensions.flatMap((each) => each.listEvidence?.() ?? []),
       notes: [...this.#notes],
     };

@@ -67,6 +67,7 @@ export const TARGET_MEMBERS: Members<Target> = {
   ports: 'strings?',
   failoverMs: 'number?',
   settled: 'function?',
+  listObjects: 'function?',
   peek: 'function?',
   sql: 'object?',
   members: 'object?',

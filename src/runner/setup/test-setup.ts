@@ -24,6 +24,7 @@ import { guardSpace, type SpaceReserve } from '../run/load/space-guard.ts';
 import type { Requirement } from '../requirements/requirement.ts';
 import { createBackgroundMaintenance } from '../run/episodes/background-maintenance.ts';
 import { createEpisodeComparison } from '../run/episodes/episode-comparison.ts';
+import { createObjectCheck } from '../run/final/lost-objects.ts';
 import { createBulkLoad } from '../run/episodes/bulk-load.ts';
 import { withPayloads } from '../payloads/with-payloads.ts';
 import { warnOfNoPayloads } from '../plan/plan-payloads.ts';
@@ -215,6 +216,7 @@ async function createSetup(
           return [
             ...attached,
             guard,
+            createObjectCheck(plan, context),
             createBulkLoad(plan, context, runTarget),
             createBackgroundMaintenance(plan),
             createEpisodeComparison(plan, subject.independentKeys),

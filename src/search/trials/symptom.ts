@@ -2,7 +2,7 @@
 import { getSignature, matchesSignature, selectBySignature } from '../../checkers/signature.ts';
 import type { Anomaly } from '../../checkers/verdict.ts';
 
-const INTERNAL_TYPE = /^(?:crash|panic|stuck|invariant|log-pattern)(?::|$)/;
+const INTERNAL_TYPE = /^(?:crash|panic|stuck|invariant|log-pattern|lost-object)(?::|$)/;
 /** The types that name one violated property, whatever the workload and the timing. */
 const SPECIFIC_TYPE =
   /^(?:assertion|failed-command|invariant-violation|outage|no-recovery|\w+-event)$/;

@@ -27,6 +27,7 @@ const RULES: readonly Rule[] = [
   ['invalid', listViolations],
   ['invalid', listCrashes],
   ['invalid', findInternal],
+  ['invalid', ({ anomalies }) => anomalies],
   ['invalid', ({ outage }) => outage],
   ['unknown', doubts.livelock],
   ['unknown', doubts.allLost],
