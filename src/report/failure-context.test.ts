@@ -6,6 +6,7 @@ import type { Plan } from '../runner/plan/plan.ts';
 import { findFix } from '../search/findings/resemblance.ts';
 import { SYSTEM_FINDINGS, UNREPRODUCED_BUGS } from '../search/findings/system-findings.ts';
 import { describeFailureContext } from './failure-context.ts';
+import { selectContext } from './text.ts';
 import { verdictText } from './verdict-text.ts';
 
 function describeRun(name: string, types: readonly string[], more: object = {}): string {
@@ -18,7 +19,7 @@ function describeRun(name: string, types: readonly string[], more: object = {}):
     ...more,
   } as unknown as Plan;
   const anomalies = types.map((type) => ({ type }));
-  return describeFailureContext(plan, anomalies)
+  return selectContext(describeFailureContext(plan, anomalies))
     .map((line) => line.join(': '))
     .join('\n');
 }
@@ -84,7 +85,7 @@ test.each(['2.9.10', '2.15.1'])('NATS %s resembles its rejected write, and no ot
       1 invoke read
       1 ok read ${value}`);
     const verdict = checkHistory(history, { checkers: ['linearizable-updates'] }) as Invalid;
-    return describeFailureContext(plan, verdict.anomalies).join('\n');
+    return selectContext(describeFailureContext(plan, verdict.anomalies)).join('\n');
   };
   expect(describeRead(1)).toMatch(/^resembles,nats-rejected-write.*\n.*nats-rejected-write\.md$/);
   expect(describeRead(2)).toContain('no finding');
@@ -177,5 +178,7 @@ test("a caveat excuses neither the user's limits nor a value that was never writ
   const faults = [{ kind: 'kill' }];
   const plan = { system: 'redis', workload: {}, faults, caveat } as unknown as Plan;
   const phantom = { type: 'nonlinearizable', detail: { conflict: 'phantom' } };
-  expect(describeFailureContext(plan, [phantom]).join()).toMatch(/^resembles,no finding/);
+  expect(selectContext(describeFailureContext(plan, [phantom])).join()).toMatch(
+    /^resembles,no finding/,
+  );
 });
