@@ -1,5 +1,5 @@
 /** Kills a real server that forgets the table which its set-up has created. */
-import { globSync, writeFileSync } from 'node:fs';
+import { globSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { start } from '../../../cli/start.case.ts';
@@ -23,7 +23,4 @@ test('a table that is gone after a kill makes the run invalid', { timeout: 120_0
   const checked = await start(['check', directory]).ended;
   expect(checked.code).toBe(1);
   expect(checked.stdout).toContain('all nodes have lost an object of the set-up');
-  const known = join(store, 'known.txt');
-  writeFileSync(known, 'lost-object: table kv\n');
-  expect((await start(['check', directory, '--known', known]).ended).code).toBe(0);
 });

@@ -63,6 +63,14 @@ function record(kind: FaultKind, tookEffect: boolean, begun = true): FaultRecord
   };
 }
 
+test('the failed reads of a lost object add no doubt if --known accepts the loss', () => {
+  const anomalies = [{ type: 'lost-object', why: 'gone', operations: [] }];
+  const notServed = [{ node: 'n1', key: 1, error: 'no such table' }];
+  const verdict = decideRunVerdict(VALID, { ...quiet, anomalies, notServed }, strict);
+  expect(verdict).toMatchObject({ valid: false, anomalies });
+  expect(verdict.remainder).toBeUndefined();
+});
+
 describe('the verdict of a run', () => {
   test("keeps the history's verdict when nothing else went wrong", () => {
     expect(decideRunVerdict(VALID, quiet, strict)).toBe(VALID);
