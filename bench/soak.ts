@@ -180,13 +180,16 @@ function buildRow(
   return { name, seed, good: isExpected, valid, why, ops, seconds, viewChanges, faults, skipped };
 }
 
-/** NATS up to 2.9.20, which includes Debian 12's, loses updates (`hermes findings nats-lost-update`). */
+/** NATS up to 2.9.20, which includes Debian 12's, loses updates (`hermes findings nats-lost-update`) and stores some twice. */
 function isKnownNatsBug({ system, build, anomalies }: FuzzResult['results']): boolean {
   const isAffected = build?.version?.localeCompare('2.9.21', 'en', { numeric: true }) === -1;
   return (
     system === 'nats' &&
     isAffected &&
-    anomalies.every(({ type }) => type === 'nonlinearizable-updates')
+    anomalies.every(
+      ({ type, form }) =>
+        type === 'nonlinearizable-updates' || (type === 'divergent' && form !== undefined),
+    )
   );
 }
 

@@ -134,6 +134,19 @@ export const UNREPRODUCED_BUGS: readonly KnownAnomaly[] = [
     source: 'https://jepsen.io/analyses/postgresql-12.3',
   },
   {
+    name: 'nats#5812',
+    system: 'NATS 2.9.10',
+    status: 'bug',
+    scope: {
+      systems: ['nats'],
+      anomalies: ['divergent'],
+      explanation: 'the same value with different versions',
+      fixedIn: ['2.10.19'],
+      faults: ['kill', 'restart', 'power'],
+    },
+    source: 'https://github.com/nats-io/nats-server/pull/5812',
+  },
+  {
     name: 'nats-rejected-write',
     system: 'NATS 2.9.10 and 2.15.1',
     status: 'bug',
