@@ -108,7 +108,7 @@ The replica that receives a client's request and executes it. Hermes has no lead
 a client on n2 writes k1: n2 is the coordinator, n1 and n3 are followers
 
 corrupt, corruption, bitflip, beyond-promise
-A fault that damages a data file on a stopped minority of the nodes. A damaged node may refuse to start. If the system guarantees to detect corruption, a wrong response makes the run invalid. Otherwise, the verdict is unknown with the reason beyond-promise.
+A fault that damages a data file on a stopped minority of the nodes, or wipes the disk of one. A damaged node may refuse to start. If the system guarantees to survive that, a wrong response makes the run invalid. Otherwise, the verdict is unknown with the reason beyond-promise.
 hermes fuzz --target etcd --nemesis corrupt:bitflip
 
 crash, crashed

@@ -166,6 +166,8 @@ export interface Target<V = Value> {
   readonly dataFiles?: readonly string[];
   /** Whether the system promises to detect damage to `dataFiles` instead of serving or replicating it. */
   readonly detectsCorruption?: boolean;
+  /** Whether the system promises to keep its data if one node restarts with an empty data directory, under its usual command. */
+  readonly survivesDiskLoss?: boolean;
   /**
    * Whether the system's timers keep working if its monotonic clock moves forward, as those of Go programs do. Otherwise
    * clock faults move only the wall clock.

@@ -3,8 +3,8 @@
  *
  * Data lives in the members' memory, so at least one full member must have it at all times. A killed node loses its
  * memory, and an evicted node must start from scratch. Both lack the data until they have copied it again. Clock errors
- * must stay within the tolerance of leases, and every fault must end. No shape wipes a disk or alters synced data, so
- * the members' votes are safe under any schedule.
+ * must stay within the tolerance of leases, and every fault must end. Only `corrupt` wipes a disk or alters synced data, so
+ * the members' votes are safe under any schedule without it.
  *
  * A schedule cannot foresee random events, such as an eviction after too many lost messages. The `survivors` parameter
  * covers those, and is checked when the fault is injected.

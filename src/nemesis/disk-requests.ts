@@ -18,7 +18,7 @@ export interface DiskFailures {
  */
 export type PowerLoss = 'unsynced' | 'torn' | 'entries';
 
-export type Damage = 'bitflip' | 'truncate' | 'stale';
+export type Damage = 'bitflip' | 'truncate' | 'stale' | 'wipe';
 
 export type DiskRequest =
   /** Makes everything durable. */
@@ -43,13 +43,15 @@ export type DiskRequest =
   | { readonly op: 'copy'; readonly files: readonly string[] }
   /**
    * Damages one matching file of a stopped node. `files` are glob patterns relative to a data directory. It returns
-   * `bytesDamaged`, which is 0 if no file is suitable.
+   * `bytesDamaged`, which is 0 if no file is suitable. `wipe` instead empties the directories.
    */
   | {
       readonly op: 'damage';
       readonly damage: Damage;
       readonly files: readonly string[];
       readonly seed: number;
+      /** If set, this selects a kind of file, and successive numbers select successive kinds. */
+      readonly turn?: number | undefined;
     };
 
 export interface DiskResult {

@@ -54,8 +54,8 @@ export interface FaultKindSpec {
   readonly weight: number;
   /** Returns whether a shape loses all data that is not on disk. */
   readonly needsDurability?: (shape: string, external: boolean) => boolean;
-  /** Returns the reason why a run uses the kind on this system only if the user names it, if there is one. */
-  readonly explainExclusion?: (target: TargetTraits) => string | undefined;
+  /** Returns the reason why a run uses a shape on this system only if the user names it, if there is one. */
+  readonly explainExclusion?: (target: TargetTraits, shape: string) => string | undefined;
   /** Returns a limitation of the runs that inject the kind into this system, if there is one. */
   readonly warning?: (target: TargetTraits) => string | undefined;
   /** Another kind with the same consequences for the system, whose caveats in a mode also apply to this one. */
@@ -95,6 +95,7 @@ export interface TargetTraits {
   readonly name: string;
   readonly faults?: object;
   readonly detectsCorruption?: boolean;
+  readonly survivesDiskLoss?: boolean;
   readonly monotonicJumps?: boolean;
 }
 

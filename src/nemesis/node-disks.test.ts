@@ -48,6 +48,35 @@ test('stale damage restores a copy that was taken while the node still ran', () 
   expect(lab.log.join()).toBe('copy n1,heal,kill n1,damage n1,start n1');
 });
 
+test('deferred damage occurs while all nodes are down, and its node returns with the first majority', () => {
+  const lab = new Lab();
+  lab.respond = () => ({ counters: { bytesDamaged: 9 } });
+  const engine = new FaultEngine(lab);
+  const perform = (work: Work<FaultReport>): void =>
+    runWork(
+      work,
+      ({ error }) => expect(error).toBeUndefined(),
+      (error) => expect.unreachable(String(error)),
+    );
+  const damage = { kind: 'corrupt', shape: 'truncate', params: { deferred: 1 } } as const;
+  const crash = { kind: 'kill', shape: 'all', params: { lateMs: 2000 } } as const;
+  perform(engine.inject(buildFault(1, { ...damage, nodes: ['n3'] })));
+  expect(lab.log).toEqual([]);
+  perform(engine.inject(buildFault(2, { ...crash, nodes: ['n3', 'n1', 'n2'] })));
+  lab.pass(100);
+  lab.log.length = 0;
+  perform(engine.undo(2));
+  perform(engine.undo(1));
+  lab.pass(1000);
+  expect(lab.log.filter((line) => line.includes('n3')).slice(-2)).toEqual([
+    'damage n3',
+    'start n3',
+  ]);
+  expect([...lab.dead]).toEqual(['n2']);
+  lab.pass(2000);
+  expect(lab.dead.size).toBe(0);
+});
+
 test.each([
   [1, ',kill n1,start n1'],
   [0, ''],

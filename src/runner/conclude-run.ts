@@ -12,6 +12,7 @@ import type { Recording } from './run/record-run.ts';
 import { findLongOutage } from './run/outages/long-outage.ts';
 import { collectPanics } from './run/verdict/review-logs.ts';
 import { decideRunVerdict, mustServe } from './run/verdict/run-verdict.ts';
+import { exceedsPromise } from './run/verdict/damaged-nodes.ts';
 import { nameOwnStall } from './run/verdict/own-stall.ts';
 import { suggestLeaderOnly } from './run/results/leader-only-hint.ts';
 import { readLogExcerpt } from './run/logs/log-excerpt.ts';
@@ -182,7 +183,7 @@ function decideVerdict(
       (plan.services?.groups.flat() ?? plan.nodes).length > 1 &&
       findModeTarget(plan.mode?.name, context).fixedLeader !== true,
     // With --expect, the user names the guarantee, so it does not matter what the system promises.
-    trustsFiles: context.subject.target.detectsCorruption !== true && plan.expect === undefined,
+    trustsFiles: plan.expect === undefined && exceedsPromise(runRecord, context.subject.target),
     distortsWaits: distortsWaits(context.subject.target),
     damagedValue: plan.workload.payloads && findDamage(history),
   });

@@ -7,6 +7,7 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
+import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -84,6 +85,29 @@ test('stale damage restores a file that has changed, and prefers a copy with dat
 test.each(['bitflip', 'truncate', 'stale'] as const)('%s needs a suitable file', async (kind) => {
   write('log/zeros', Buffer.alloc(100));
   expect(await damage(kind)).toEqual({ counters: { bytesDamaged: 0 } });
+});
+
+test('each kind of file has its turn, however small it is, unless it has no data', async () => {
+  for (const name of ['log/1.wal', 'log/2.wal']) write(name, 'x'.repeat(100_000));
+  write('log/7.snap', 'x');
+  write('lock', '');
+  write('term', 'x');
+  const kinds: (string | undefined)[] = [];
+  for (const turn of [5, 6, 7, 8]) {
+    const request = { op: 'damage', damage: 'bitflip', files: ['**'], seed: 1, turn } as const;
+    kinds.push(/\w+$/.exec((await disk.request(request)).detail ?? '')?.[0]);
+  }
+  expect(kinds).toEqual(['wal', 'snap', 'term', 'wal']);
+});
+
+test('a wipe empties the directory regardless of the patterns, and follows no link', async () => {
+  await using outside = await mkdtempDisposable(join(tmpdir(), 'hermes-outside-'));
+  writeFileSync(join(outside.path, 'kept'), 'kept');
+  symlinkSync(outside.path, join(directory, 'link'));
+  write('log/wal', 'data');
+  write('.term', '7');
+  expect((await damage('wipe')).counters['bytesDamaged']).toBeGreaterThanOrEqual(4);
+  expect([readdirSync(directory), readdirSync(outside.path)]).toEqual([[], ['kept']]);
 });
 
 test('a plain directory cannot lose power', async () => {

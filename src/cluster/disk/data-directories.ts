@@ -1,7 +1,7 @@
 /** Applies disk requests to all data directories of a node. */
 import { realpathSync } from 'node:fs';
 import { random } from '../../base/random.ts';
-import { damageFile } from './damage/damage-file.ts';
+import { damageInTurn, wipeDirectories } from './damage/damage-file.ts';
 import { findFiles } from './damage/data-files.ts';
 import { SavedCopies } from './damage/saved-copies.ts';
 import { mountDirectory } from './fuse/mount.ts';
@@ -29,8 +29,9 @@ export async function openDirectories(paths: readonly string[], mode: DiskMode):
       return { counters: {} };
     }
     if (request.op === 'damage') {
-      const files = findFiles(paths, request.files);
-      return damageFile(request.damage, files, copies, random(request.seed));
+      const { damage, files, seed, turn } = request;
+      if (damage === 'wipe') return wipeDirectories(directories);
+      return damageInTurn(damage, findFiles(paths, files), turn, copies, random(seed));
     }
     if (mode === 'plain') throw new Error(`the disk request "${request.op}" needs a mounted disk`);
     const results = mounts.map((mount) => mount.request(request));

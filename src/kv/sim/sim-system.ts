@@ -99,6 +99,7 @@ export function simCapabilities({ name, members, hasLeader, repairsLogs }: Proto
     ...kinds,
     'disconnect:clients': NO_CLIENT_RESETS,
     'corrupt:bitflip': NO_FILES,
+    'corrupt:wipe': NO_FILES,
     ...(!hasLeader && fromKeys(listLeaderShapes(simulated), () => `${name} has no leader`)),
   };
 }

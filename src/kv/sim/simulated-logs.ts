@@ -29,7 +29,7 @@ export class SimulatedLogs implements DiskInjector {
       this.#world.backUp(node);
       return { counters: {} };
     }
-    if (request.op !== 'damage' || request.damage === 'bitflip')
+    if (request.op !== 'damage' || !['truncate', 'stale'].includes(request.damage))
       throw new Error('The simulator can only truncate a log or restore an earlier copy of it');
     const isStale = request.damage === 'stale';
     const percent = random(request.seed).between(1, 99);

@@ -97,7 +97,10 @@ export function replicaTarget(
     ...(protocol !== undefined && { survives: getFaultModel(protocol, options.options) }),
     dataFiles: ['log'],
     ...(protocol?.repairsLogs === true &&
-      getFaultModel(protocol, options.options).data === 'disk' && { detectsCorruption: true }),
+      getFaultModel(protocol, options.options).data === 'disk' && {
+        detectsCorruption: true,
+        survivesDiskLoss: true,
+      }),
     faults: FAULTS,
     // The divergence check is available only for protocols whose replicas must converge.
     ...(protocol?.converges === true && {

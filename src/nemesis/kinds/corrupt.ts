@@ -1,13 +1,13 @@
 /**
- * Damages a data file on each node of a stopped minority. The damage is permanent, so a node may refuse to start from
- * then on.
+ * Damages a data file on each node of a stopped minority, or empties the data directory of one node. The damage is
+ * permanent, so a node may refuse to start from then on.
  */
 import type { NodeName } from '../../base/operation.ts';
 import type { Random } from '../../base/random.ts';
 import type { Damage } from '../disk-requests.ts';
 import { GROUPS } from '../draw.ts';
 import type { ActiveFault, FaultCoordinator, FaultSite } from '../fault-site.ts';
-import type { FaultKindSpec } from '../kind.ts';
+import type { FaultKindSpec, TargetTraits } from '../kind.ts';
 import { killNodes, requestDisks, requireDisks } from '../node-disks.ts';
 import type { Selection } from '../selection.ts';
 import { all, type Work } from '../work.ts';
@@ -25,18 +25,22 @@ export const corrupt: FaultKindSpec = {
   requiresShape: true,
   outlastsRun: () => true,
   diskAccess: () => 'plain',
-  explainExclusion: ({ name, detectsCorruption }) =>
-    detectsCorruption === true ? undefined : `${name} does not guarantee to detect damaged files`,
+  explainExclusion: explainMissingPromise,
   exclusionWord: 'disk',
   colors: ['#862e2e', '#e8a0a0'],
   costs: () => 'memory',
   proof: { bytesDamaged: 1, recordsLost: 1 },
   *begin(active, site, coordinator) {
-    if (active.fault.shape !== 'stale') return yield* damage(active, site, coordinator);
+    const isStale = active.fault.shape === 'stale';
+    const isDeferred = active.fault.params['deferred'] === 1;
+    if (!isStale && !isDeferred) return yield* damage(active, site, coordinator);
     // The node keeps running during the fault, so that the copy is out of date when it is restored.
-    yield* requestDisks(active, site, () => ({ op: 'copy', files: dataFiles(site) }));
+    if (isStale) yield* requestDisks(active, site, () => ({ op: 'copy', files: dataFiles(site) }));
+    // Deferred damage awaits a crash of all nodes, which must not restart the node with intact files.
+    if (isDeferred) active.down = active.nodes;
     active.undo = function* () {
-      yield* coordinator.claim(active, active.nodes);
+      // No node reports its data during that crash, so the check at the start of the fault must suffice.
+      if (!isDeferred) yield* coordinator.claim(active, active.nodes);
       yield* damage(active, site, coordinator);
       yield* active.undo();
     };
@@ -45,13 +49,28 @@ export const corrupt: FaultKindSpec = {
     bitflip: { draw: drawMinority },
     truncate: { draw: drawMinority },
     stale: { draw: drawMinority, mayBeIneffective: true },
+    wipe: { draw: drawOne },
   },
 };
+
+/** Returns the reason why a system need not survive a shape of the damage, if there is one. */
+export function explainMissingPromise(target: TargetTraits, shape: string): string | undefined {
+  const [isPromised, promise] =
+    shape === 'wipe'
+      ? [target.survivesDiskLoss, 'survive the loss of a disk']
+      : [target.detectsCorruption, 'detect damaged files'];
+  return isPromised === true ? undefined : `${target.name} does not guarantee to ${promise}`;
+}
 
 /** If a majority of the other nodes have the data, then every quorum includes an intact copy from which to repair. */
 function drawMinority(random: Random, nodes: readonly NodeName[]): Selection | undefined {
   const selection = GROUPS.minority(random, nodes);
   return selection && { ...selection, params: { survivors: Math.floor(nodes.length / 2) + 1 } };
+}
+
+function drawOne(random: Random, nodes: readonly NodeName[]): Selection | undefined {
+  const selection = drawMinority(random, nodes);
+  return selection && { ...selection, nodes: [random.pick(nodes)] };
 }
 
 function* damage(active: ActiveFault, site: FaultSite, coordinator: FaultCoordinator): Work<void> {
@@ -61,7 +80,8 @@ function* damage(active: ActiveFault, site: FaultSite, coordinator: FaultCoordin
     yield* restart();
     yield* all(active.nodes.map((node) => awaitStart(site, node)));
   };
-  const request = { damage: active.fault.shape as Damage, files: dataFiles(site) };
+  const { shape, params } = active.fault;
+  const request = { damage: shape as Damage, files: dataFiles(site), turn: params['turn'] };
   yield* requestDisks(active, site, (seed) => ({ op: 'damage', ...request, seed }));
 }
 

@@ -1,6 +1,6 @@
 /**
  * Kills processes and later restarts them with their existing disks. Nodes are spared if necessary, so that at least
- * `survivors` other nodes have the data.
+ * `survivors` other nodes have the data. With `lateMs`, only the first majority of the nodes restarts at once.
  */
 import type { NodeName } from '../../base/operation.ts';
 import { forEachNode } from '../begin.ts';
@@ -40,7 +40,12 @@ export const kill: FaultKindSpec = {
     active.counters['killed'] = active.nodes.length;
     active.undo = function* () {
       // Healing also restarts the nodes that an earlier kill left down because this fault was still active.
-      active.counters['restarted'] = yield* coordinator.startAll(targets);
+      const { lateMs } = active.fault.params;
+      const first = lateMs === undefined ? targets.length : Math.floor(targets.length / 2) + 1;
+      active.counters['restarted'] = yield* coordinator.startAll(targets.slice(0, first));
+      if (lateMs === undefined) return;
+      yield* site.sleep(lateMs);
+      active.counters['restarted'] += yield* coordinator.startAll(targets.slice(first));
     };
   },
   shapes: {

@@ -37,8 +37,8 @@ export interface EpisodeOptions {
   readonly isTimed: boolean;
   /** Whether all nodes crash after about a third of the episodes, and restart with the default settings. */
   readonly restarts: boolean;
-  /** Whether a late episode damages a file while all nodes crash. */
-  readonly damagesInOutage: boolean;
+  /** If set, files may be damaged while all nodes are down. */
+  readonly damage: DamageOptions | undefined;
   /** If set, some episodes are catch-ups, or crash the leader under large values. */
   readonly scripts: ScriptOptions | undefined;
   /** The maintenance operations that disk errors and catch-ups may meet. */
@@ -47,6 +47,14 @@ export interface EpisodeOptions {
   readonly triggers: readonly OpName[];
   /** The messages that faults may select or wait for. Only the simulator can tell them apart. */
   readonly messageTypes: MessageTypes | undefined;
+}
+
+export interface DamageOptions {
+  /** A late episode has one of these shapes during a crash of all nodes. */
+  readonly shapes: readonly string[];
+  /** Whether the loss of a disk precedes that episode. */
+  readonly wipes: boolean;
+  readonly isSimulated: boolean;
 }
 
 export interface ScriptOptions {

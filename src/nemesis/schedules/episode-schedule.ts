@@ -20,6 +20,12 @@ import {
 import { aimAtGroups } from '../groups.ts';
 import { type FaultKind, KINDS } from '../kinds.ts';
 import type { FaultChoice } from '../nemesis.ts';
+import {
+  alternateDamage,
+  DAMAGE_IN_OUTAGE,
+  drawDamageEpisodes,
+  planCrash,
+} from './episode-damage.ts';
 import { drawFault } from './episode-faults.ts';
 import { type EpisodeOptions, WAIT_FAILOVERS } from './episode-options.ts';
 import { planRecoveries } from './episode-recoveries.ts';
@@ -60,7 +66,6 @@ interface Action {
 /** The actions that crash all nodes to restore the default settings, and that consist of two faults. */
 export const RESTART = 'restart without the knobs';
 const PAUSED_ISOLATION = 'isolation with a pause';
-const DAMAGE_IN_OUTAGE = 'file damage with a crash of all nodes';
 
 const MAX_FAULTS_PER_EPISODE = 3;
 /** The limit of the wait for the system to get busy, in failovers. */
@@ -285,25 +290,17 @@ function findEndOfRequired(episodes: readonly (readonly Action[])[]): number {
   return 1 + episodes.findLastIndex((each) => each.some((one) => one.isRequired));
 }
 
-/**
- * A node that restarts alone is repaired by the others, so only a crash of all nodes shows whether it trusts its files.
- * The episode comes late, because a damaged node may stop serving.
- */
+/** The added episodes come late, because a damaged node may stop serving. */
 function addDamage(
   random: Random,
   episodes: Action[][],
   { isLimited }: EpisodePlan,
   options: EpisodeOptions,
 ): Action[][] {
-  if (!options.damagesInOutage) return episodes;
-  const shape = { kind: 'corrupt', shape: 'stale' } as const;
-  const drawn = drawFault(random, shape, { lengths: [1], strength: 1 }, options);
-  // No node reports its data during the crash, so the episode relies on its wait for the system to settle.
-  const params = { ...drawn.params, survivors: 0 };
-  const fault = { ...drawn, params, forNs: options.failoverNs };
+  const added = drawDamageEpisodes(random, options).map((action) => [action]);
   const afterRequired = findEndOfRequired(episodes);
   const index = isLimited ? Math.max(afterRequired, Math.ceil(episodes.length / 3)) : Infinity;
-  return episodes.toSpliced(index, 0, [{ fault, name: DAMAGE_IN_OUTAGE }]);
+  return alternateDamage(episodes, options).toSpliced(index, 0, ...added);
 }
 
 /** Gives the actions of one sequence their times, their waits and their companions. */
@@ -420,7 +417,7 @@ function aimAtLeader(fault: Fault, { leaders, fixedLeader }: EpisodeOptions): Fa
 function expand(
   { fault, name, offsetNs }: Action,
   number: number,
-  { nodes }: EpisodeOptions,
+  options: EpisodeOptions,
 ): Fault[] {
   const part: Episode = {
     type: 'episode',
@@ -433,8 +430,5 @@ function expand(
   if (name === PAUSED_ISOLATION)
     return [first, { ...companion, ...nodeSelection(fault.nodes), kind: 'pause' }];
   if (name !== DAMAGE_IN_OUTAGE) return [first];
-  // The file is restored when the fault ends, so the first half provides the updates that it then lacks.
-  const forNs = Math.ceil(fault.forNs / 2);
-  const crash = { kind: 'kill', shape: 'all', atNs: fault.atNs + forNs, forNs } as const;
-  return [first, { ...companion, ...nodeSelection(nodes), ...crash }];
+  return [first, { ...companion, ...planCrash(fault, options) }];
 }

@@ -67,20 +67,6 @@ describe('a default run', () => {
     expect(plans.map(({ caveat }) => caveat).filter(Boolean)).toEqual([]);
   });
 
-  test.each<[PlanRequest, string[]]>([
-    [{}, ['corrupt', 'kill']],
-    [{ runtime: 'sim' }, ['corrupt', 'kill']],
-    [{ nemesis: ['corrupt,kill'] }, ['corrupt', 'kill']],
-    [{ nemesis: ['partition,kill'] }, []],
-    [{ options: ['durable=false'] }, []],
-    [{ protocol: 'raft' }, []],
-    [{ nodes: 2 }, []],
-  ])('with %j damages a file during a crash of all nodes by %j', async (flags, kinds) => {
-    const { faults } = await planOne(flags);
-    const damage = faults.filter((fault) => findEpisode(fault)?.action.startsWith('file damage'));
-    expect(damage.map(({ kind }) => kind)).toEqual(kinds);
-  });
-
   test('has a full disk that accepts overwrites during the maintenance operation', async () => {
     for (const plan of await planSeeds(ETCD)) {
       const [[, error] = []] = listScripts(plan, 'disk error in maintenance');

@@ -20,6 +20,7 @@ import {
 } from '../timing-access.ts';
 import type { Nemesis } from '../custom-schedule.ts';
 import { makeAdaptive } from './adaptive-schedule.ts';
+import { coordinateDamage } from './episode-damage.ts';
 import { isBackground } from './episode-shapes.ts';
 import { DEFAULT_SCHEDULE_NS, drawPhases, type Phases } from './phases.ts';
 import { addUpgrades, type UpgradeOptions } from './upgrade-schedule.ts';
@@ -40,18 +41,13 @@ export function drawSchedule(random: Random, spec: ScheduleSpec): Omit<Schedule,
   const { system, upgrade } = spec;
   const { first, later, ...rest } = drawPhases(random, spec);
   let faults = addMaintenance(random.split('maintenance'), later, spec);
-  faults = drawCustom(random.split('faults'), spec).reduce(addCustom, damageOneMinority(faults));
+  faults = coordinateDamage(random.split('damage'), faults, system);
+  faults = drawCustom(random.split('faults'), spec).reduce(addCustom, faults);
   const shortensGaps = system.durable && system.intervalNs === undefined;
   if (spec.adaptive) faults = makeAdaptive(random.split('adaptive'), faults, shortensGaps);
   faults = sortByStart([...first, ...faults.map((fault) => awaitOperation(fault, spec))]);
   if (upgrade !== undefined) faults = addUpgrades(faults, upgrade);
   return { ...rest, faults: numberFaults(faults) };
-}
-
-/** File damage is permanent, so damage to different minorities would add up to a majority. */
-function damageOneMinority(faults: readonly Fault[]): Fault[] {
-  const nodes = faults.find(({ kind }) => kind === 'corrupt')?.nodes ?? [];
-  return faults.map((fault) => (fault.kind === 'corrupt' ? { ...fault, nodes } : fault));
 }
 
 /**

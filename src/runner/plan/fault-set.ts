@@ -146,7 +146,7 @@ function explainIntolerance(
 ): string | undefined {
   const { kind, shape } = fault;
   const { target } = context.subject;
-  const risk = explainRestartRisk(kind, context) ?? KINDS[kind].explainExclusion?.(target);
+  const risk = explainRestartRisk(kind, context) ?? KINDS[kind].explainExclusion?.(target, shape);
   if (risk !== undefined) return risk;
   const needsDurability = KINDS[kind].needsDurability?.(shape, isThirdParty(target));
   if (needsDurability && !declaresDurability(request.mode, context))

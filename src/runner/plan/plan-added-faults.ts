@@ -2,9 +2,9 @@
 import { isSimulated, ownsNodes } from '../../base/deployment-facts.ts';
 import type { NodeName } from '../../base/operation.ts';
 import { findFaultCaveat, KILL_THEN_POWER } from '../../nemesis/kinds.ts';
+import { explainMissingPromise } from '../../nemesis/kinds/corrupt.ts';
 import { allowsShape, type FaultChoice, parseNemesis } from '../../nemesis/nemesis.ts';
-import type { ScriptOptions } from '../../nemesis/schedules/episode-options.ts';
-import { isExcluded } from '../../nemesis/support.ts';
+import type { DamageOptions, ScriptOptions } from '../../nemesis/schedules/episode-options.ts';
 import type { FaultSet } from './fault-set.ts';
 import {
   declaresDurability,
@@ -46,26 +46,35 @@ export function listAddedFaults(
   });
 }
 
-/** Returns whether the system promises to survive file damage during a crash of all nodes, and the run may inject both. */
-export function mayDamageInOutage(
+/** Returns the damage that the run adds, if it may crash all nodes. The system must promise to survive it, unless the user has named it. */
+export function planDamage(
   { mode }: PlanRequest,
   context: PlanContext,
   { usable, hasDefaults }: FaultSet,
   nodes: readonly NodeName[],
-): boolean {
+): DamageOptions | undefined {
   const { subject, capabilities, services } = context;
-  const damage = { kind: 'corrupt', shape: 'stale' } as const;
-  return (
-    subject.target.detectsCorruption === true &&
-    (hasDefaults || allowsShape(usable, damage)) &&
-    !isExcluded(capabilities, damage) &&
+  const isPossible =
     allowsShape(usable, { kind: 'kill', shape: 'all' }) &&
     capabilities.corrupt === true &&
     declaresDurability(mode, context) &&
+    !hasDynamicQuorum(mode, context) &&
     !keepsPlannedTimes(context) &&
     services === undefined &&
-    nodes.length >= 3
-  );
+    nodes.length >= 3;
+  if (!isPossible) return undefined;
+  const isNamed = (shape: string): boolean => allowsShape(usable, { kind: 'corrupt', shape });
+  const isDefault = (shape: string): boolean =>
+    hasDefaults &&
+    explainMissingPromise(subject.target, shape) === undefined &&
+    typeof capabilities[`corrupt:${shape}`] !== 'string';
+  // A checksum reveals a flipped bit, but a file that ends early may look complete.
+  const shapes = isSimulated(context) ? ['stale'] : ['stale', 'truncate'];
+  return {
+    shapes: shapes.filter((shape) => isNamed(shape) || isDefault(shape)),
+    wipes: !isSimulated(context) && isDefault('wipe') && !isNamed('wipe'),
+    isSimulated: isSimulated(context),
+  };
 }
 
 /** Returns the options of the catch-ups and of the crashes under large values, or their obstacle. */

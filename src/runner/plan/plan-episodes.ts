@@ -26,7 +26,7 @@ import {
   keepsPlannedTimes,
   type PlanContext,
 } from './plan-context.ts';
-import { listAddedFaults, mayDamageInOutage, planScriptOptions } from './plan-added-faults.ts';
+import { listAddedFaults, planDamage, planScriptOptions } from './plan-added-faults.ts';
 import { planFailover, planTimeUnit } from './plan-failover.ts';
 import { listOwnMaintenance } from './plan-maintenance.ts';
 import { explainNoMemberChanges, findReplicas, MIN_OPS_FOR_BOTH } from './plan-handovers.ts';
@@ -129,8 +129,7 @@ export function planEpisodes(
     isSerial: intervalS !== undefined || nemesisAfter !== undefined,
     isTimed,
     restarts: omittedActions[RESTART] === undefined && !drawsAllKinds(preset),
-    damagesInOutage:
-      variation.hasBackground === true && mayDamageInOutage(request, context, faults, nodes),
+    damage: variation.hasBackground && planDamage(request, context, faults, nodes),
     scripts: typeof scripts === 'string' ? undefined : scripts,
     maintenance: listOwnMaintenance(request, context),
     triggers: listTriggers(request, context),

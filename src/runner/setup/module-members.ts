@@ -74,6 +74,7 @@ export const TARGET_MEMBERS: Members<Target> = {
   faults: 'object?',
   dataFiles: 'strings?',
   detectsCorruption: 'boolean?',
+  survivesDiskLoss: 'boolean?',
   monotonicJumps: 'boolean?',
   frames: 'object?',
   unable: 'object?',

@@ -1,12 +1,15 @@
-/** Damages one data file through ordinary system calls, so that it works with and without a mount. */
-import { ftruncateSync, statSync, writeSync } from 'node:fs';
+/** Damages a node's data files through ordinary system calls, so that it works with and without a mount. */
+import { ftruncateSync, readdirSync, rmSync, statSync, writeSync } from 'node:fs';
+import { join } from 'node:path';
 import type { Random } from '../../../base/random.ts';
 import { countDifferences } from '../fs/file-contents.ts';
+import { toPattern } from '../fuse/operation-names.ts';
 import type { Damage, DiskResult } from '../../../nemesis/disk-requests.ts';
 import {
   type Chunk,
   CHUNK_BYTES,
   type DataFile,
+  findFiles,
   isZero,
   modifyFile,
   readChunks,
@@ -16,8 +19,40 @@ import type { SavedCopies, SavedCopy } from './saved-copies.ts';
 const SECTOR = 512;
 const NO_DAMAGE: DiskResult = { counters: { bytesDamaged: 0 } };
 
-export function damageFile(
-  damage: Damage,
+type FileDamage = Exclude<Damage, 'wipe'>;
+
+/** Empties the directories. They remain, because they may be mount points. */
+export function wipeDirectories(directories: readonly string[]): DiskResult {
+  const files = findFiles(directories, ['**']);
+  const bytesDamaged = files.reduce((sum, { path }) => sum + statSync(path).size, 0);
+  for (const directory of directories)
+    for (const name of readdirSync(directory)) rmSync(join(directory, name), { recursive: true });
+  return { counters: { bytesDamaged }, detail: 'emptied the data directory' };
+}
+
+/**
+ * Damages a file of the kind whose turn it is, or else of the next kind that has a suitable one. A choice among all files
+ * would nearly always hit the largest. Files are of one kind if their names differ only in counters and random words.
+ */
+export function damageInTurn(
+  damage: FileDamage,
+  files: readonly DataFile[],
+  turn: number | undefined,
+  copies: SavedCopies,
+  random: Random,
+): DiskResult {
+  if (turn === undefined) return damageFile(damage, files, copies, random);
+  const kinds = [...Map.groupBy(files, ({ name }) => toPattern(name)).values()];
+  const index = turn % kinds.length;
+  for (const kind of [...kinds.slice(index), ...kinds.slice(0, index)]) {
+    const result = damageFile(damage, kind, copies, random);
+    if (result !== NO_DAMAGE) return result;
+  }
+  return NO_DAMAGE;
+}
+
+function damageFile(
+  damage: FileDamage,
   files: readonly DataFile[],
   copies: SavedCopies,
   random: Random,

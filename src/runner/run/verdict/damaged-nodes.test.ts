@@ -1,6 +1,11 @@
 import { expect, test } from 'vitest';
 import type { Verdict } from '../../../checkers/verdict.ts';
-import { beyondPromise, excuseDamagedNodes, findPanicExcuses } from './damaged-nodes.ts';
+import {
+  beyondPromise,
+  exceedsPromise,
+  excuseDamagedNodes,
+  findPanicExcuses,
+} from './damaged-nodes.ts';
 import type { RunFacts } from './run-facts.ts';
 import type { RunRecord } from '../run-record.ts';
 
@@ -26,6 +31,17 @@ function record(bitten: boolean, rest: object = {}): RunRecord {
 
 const excuse = (run: RunRecord, verdict: Verdict = INVALID) =>
   beyondPromise({ ...run, verdict, trustsFiles: true } as RunFacts);
+
+test.each([
+  ['truncate', true, { detectsCorruption: true }, false],
+  ['truncate', true, { survivesDiskLoss: true }, true],
+  ['wipe', true, { detectsCorruption: true }, true],
+  ['wipe', true, { survivesDiskLoss: true }, false],
+  ['wipe', false, {}, false],
+])('%s with the effect %s exceeds the promise %j: %s', (shape, bitten, promises, expected) => {
+  const run = record(bitten, { faults: [{ fault: { kind: 'corrupt', shape }, bitten }] });
+  expect(exceedsPromise(run, { name: 'store', ...promises })).toBe(expected);
+});
 
 test('an anomaly after file damage is beyond the promise of the system', () => {
   expect(excuse(record(true))).toMatchObject({

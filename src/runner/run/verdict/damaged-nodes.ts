@@ -7,6 +7,8 @@ import { isCrash } from '../../../checkers/signature.ts';
 import { getEffect } from '../../../cluster/exits/assess-exit.ts';
 import { classifyExit } from '../../../cluster/exits/classify-exit.ts';
 import { isBugPanic } from '../../../cluster/exits/failure-reports.ts';
+import type { TargetTraits } from '../../../nemesis/kind.ts';
+import { explainMissingPromise } from '../../../nemesis/kinds/corrupt.ts';
 import { getShapeSpec } from '../../../nemesis/kinds.ts';
 import type { Doubt } from '../../requirements/finding.ts';
 import type { FaultRecord } from '../faults/fault-record.ts';
@@ -17,6 +19,14 @@ import type { RunRecord } from '../run-record.ts';
 /** Returns the faults that damaged a file, in the order in which they were planned. */
 function damagingFaults(faults: readonly FaultRecord[]): FaultRecord[] {
   return faults.filter(({ fault, bitten }) => fault.kind === 'corrupt' && bitten);
+}
+
+/** Returns whether the run had damage that the system does not promise to survive. */
+export function exceedsPromise(
+  { faults }: Pick<RunRecord, 'faults'>,
+  target: TargetTraits,
+): boolean {
+  return damagingFaults(faults).some(({ fault }) => explainMissingPromise(target, fault.shape));
 }
 
 function damagedNodes(faults: readonly FaultRecord[]): NodeName[] {

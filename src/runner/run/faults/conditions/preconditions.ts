@@ -1,7 +1,7 @@
 /** The waits that precede a fault's trigger. They check the state of the system, and choose the fault's node. */
 import { nodeName } from '../../../../base/node-name.ts';
 import type { NodeName, NodeStatus } from '../../../../base/operation.ts';
-import { mostFrequentId } from '../../../../nemesis/cluster-state.ts';
+import { mostFrequentId, nodesWithData } from '../../../../nemesis/cluster-state.ts';
 import { retarget } from '../../../../nemesis/retarget.ts';
 import type { Precondition } from '../../../../nemesis/timing.ts';
 import { findEpisode } from '../../../../nemesis/timing-access.ts';
@@ -17,6 +17,7 @@ import {
 import type { Reactions } from './reactions.ts';
 
 const MEMBERS_POLL_NS = 20e6;
+const STATUS_POLL_NS = 100e6;
 /** A node that has caught up shows within this time that it is ready. */
 const READY_MS = 150;
 
@@ -39,10 +40,22 @@ export function whenSettled(
 ): Condition {
   const proceedAfter = (ns: number, cause: StartCause): void =>
     run.at(run.nowNs() + ns, () => proceed(cause));
+  // File damage spares its nodes unless the others have the data, so it asks a system that reports this.
+  const awaitCopies = (limitNs: number): void =>
+    listStatuses(run.system, (statuses) => {
+      const unneeded = [...entry.nodes, ...nodesWithData(statuses)];
+      if (statuses.length === 0) proceedAfter(fallbackNs, 'sequence');
+      else if (run.system.nodes.every((node) => unneeded.includes(node)))
+        proceedAfter(0, 'settled');
+      else if (run.nowNs() >= limitNs) proceedAfter(0, 'timeout');
+      else run.at(run.nowNs() + STATUS_POLL_NS, () => awaitCopies(limitNs));
+    });
   const settle = (): void => {
     if (run.listActive().some(({ fault }) => fault.kind === 'member'))
       run.at(run.nowNs() + MEMBERS_POLL_NS, settle);
     else if (timeoutNs === 0) proceed('settled');
+    else if (run.system.settled === undefined && entry.fault.kind === 'corrupt')
+      awaitCopies(run.nowNs() + timeoutNs);
     else if (run.system.settled === undefined) proceedAfter(fallbackNs, 'sequence');
     else {
       run.wait(entry, 'settling');
@@ -141,11 +154,22 @@ function findLeaders(
   done: (leaders: readonly NodeName[]) => void,
 ): void {
   if (system.listLeaders !== undefined) return void askTarget(system).then(done, () => done([]));
+  listStatuses(system, (statuses) => {
+    const id = mostFrequentId(statuses.map(({ leader }) => leader));
+    done(id === undefined ? [] : [nodeName(id)]);
+  });
+}
+
+/** Passes on the statuses of the nodes that report one. */
+function listStatuses(
+  system: ConditionContext['system'],
+  done: (statuses: readonly NodeStatus[]) => void,
+): void {
+  if (system.status === undefined) return done([]);
   const statuses: (NodeStatus | undefined)[] = [];
   for (const node of system.nodes)
-    system.status?.(node, (status) => {
-      if (statuses.push(status) < system.nodes.length) return;
-      const id = mostFrequentId(statuses.map((each) => each?.leader));
-      done(id === undefined ? [] : [nodeName(id)]);
+    system.status(node, (status) => {
+      if (statuses.push(status) === system.nodes.length)
+        done(statuses.filter((each) => each !== undefined));
     });
 }
