@@ -5,10 +5,12 @@ import type { Breakpoint } from './disk-operations.ts';
 export interface DiskFailures {
   /** The error with which writes fail. */
   readonly write?: 'ENOSPC' | 'EIO';
-  /** Whether writes within a file's size still succeed, as they do on a full disk without copy-on-write. */
+  /** Whether writes to allocated blocks still succeed, as they do on a full disk without copy-on-write. */
   readonly sparesOverwrites?: boolean;
   /** The error with which fsyncs fail. */
   readonly sync?: 'EIO';
+  /** Whether the pages of a failed fsync stay dirty, so that a later one saves them. Linux marks them clean. */
+  readonly staysDirty?: boolean;
   readonly syncDelayMs?: number;
 }
 
@@ -34,7 +36,7 @@ export type DiskRequest =
   | { readonly op: 'await-breakpoint'; readonly timeoutMs: number }
   /**
    * Cuts the power after the node's processes were killed. It returns `bytesDropped` and `entriesDropped`, and
-   * `bytesWritten` since the previous cut or flush.
+   * `bytesWritten` since the previous cut or flush. `failedPages` counts the reverted pages of failed fsyncs, if there are any.
    */
   | { readonly op: 'cut'; readonly loss: PowerLoss; readonly seed: number }
   /** Returns as `detail` a call that the mount does not support, if it has failed with an error that these lines name. */

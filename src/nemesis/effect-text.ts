@@ -42,6 +42,7 @@ const COUNTER_LABELS: Readonly<Record<string, string>> = {
   syncsStalled: 'fsyncs interrupted',
   bytesWritten: 'bytes written',
   bytesDropped: 'unsynced bytes dropped',
+  failedPages: 'pages of failed fsyncs reverted',
   entriesDropped: 'directory entries dropped',
   bytesDamaged: 'bytes damaged',
   recordsLost: 'records lost',

@@ -329,14 +329,22 @@ print(os.stat('own/socket')[4:6], os.access('private', os.R_OK), len(set(os.list
     expect(await output(namespace.python(script))).toBe('(999, 998) False 301');
   });
 
-  test('a full disk that spares overwrites fails only the writes that extend a file', async () => {
+  test('counts a short write as failed', async () => {
     write('existing', 'data');
     await fail({ write: 'ENOSPC', sparesOverwrites: true });
-    write('existing', 'same', { flag: 'r+' });
-    expect(() => write('existing', 'longer', { flag: 'r+' })).toThrow('ENOSPC');
-    expect(() => write('created', 'data')).toThrow('ENOSPC');
-    expect(await fail({})).toMatchObject({ writesFailed: 2 });
-    expect(read('existing')).toBe('same');
+    write('existing', 'longer', { flag: 'r+' });
+    const script = `print(os.write(os.open('existing', os.O_WRONLY), b'x' * 5000))`;
+    expect(await output(namespace.python(script))).toBe('4096');
+    expect(await fail({})).toMatchObject({ writesFailed: 1 });
+  });
+
+  test('lets a later fsync save the pages of a failed one if they stay dirty', async () => {
+    await fail({ sync: 'EIO', staysDirty: true });
+    expect(() => write('retried', 'data', { flush: true })).toThrow('EIO');
+    await fail({});
+    write('retried', '', { flag: 'a', flush: true });
+    await cut();
+    expect(read('retried')).toBe('data');
   });
 
   test('fails writes and fsyncs, and a failed fsync makes nothing durable', async () => {
@@ -351,7 +359,7 @@ print(os.stat('own/socket')[4:6], os.access('private', os.R_OK), len(set(os.list
     write('delayed', 'data', { flush: true });
     expect(await fail({})).toMatchObject({ syncsDelayed: 1 });
     await cut();
-    expect(['failed', 'unsynced', 'delayed'].map(read)).toEqual(['', '', 'data']);
+    expect(['failed', 'unsynced', 'delayed'].map(read)).toEqual(['', '\0\0\0\0', 'data']);
   });
 
   test('holds an operation across signals until the breakpoint is removed or the caller is killed', async () => {
@@ -444,6 +452,131 @@ for name in 'file1', 'file2', 'other':
     await disk.request({ op: 'damage', damage: 'stale', files: ['victim'], seed: 1 });
     await cut();
     expect(read('victim')).toBe('first');
+  });
+});
+
+/** Causes the same failures on the mount and on ext4. */
+interface FailingDisk {
+  failSyncs(fails: boolean): Promise<unknown>;
+  fill(): Promise<unknown>;
+  cutPower(): Promise<unknown>;
+  close(): Promise<unknown>;
+}
+
+async function openMount(namespace: Namespace): Promise<FailingDisk> {
+  const disk = await connectDisk(namespace.agent());
+  const fail = (failures: DiskFailures): Promise<unknown> => disk.request({ op: 'fail', failures });
+  return {
+    failSyncs: (fails) => fail(fails ? { sync: 'EIO' } : {}),
+    fill: () => fail({ write: 'ENOSPC', sparesOverwrites: true }),
+    cutPower: () => disk.request({ op: 'cut', loss: 'unsynced', seed: 1 }),
+    close: () => disk.close(),
+  };
+}
+
+/** The loop device is released with the mount, and so at the latest with the namespace. */
+async function openExt4(namespace: Namespace): Promise<FailingDisk> {
+  const run = async (script: string): Promise<void> =>
+    expect(await namespace.shell(`cd /; PATH=$PATH:/usr/sbin; ${script}`)).toBe('');
+  // A commit of the journal during the failure would make the file system read-only.
+  const mount = 'mount -o loop,commit=600,noinit_itable "$0.img" "$0"';
+  await run(`truncate -s 16M "$0.img"; mkfs.ext4 -q -b4096 -m0 "$0.img"; ${mount}`);
+  return {
+    // Writes beyond the size limit of a loop device fail. The calls are LOOP_GET_STATUS64 and LOOP_SET_STATUS64.
+    async failSyncs(fails) {
+      const script = `
+device = os.open('${namespace.mounts[0]?.split(' ')[0]}', os.O_RDONLY); assert os.fstat(device).st_rdev == os.stat('.').st_dev
+status = bytearray(232); fcntl.ioctl(device, 0x4C05, status)
+struct.pack_into('Q', status, 32, ${fails ? 4096 : 0}); fcntl.ioctl(device, 0x4C04, status)`;
+      expect(await output(namespace.python(script))).toBe('');
+    },
+    fill: async () =>
+      expect(await namespace.shell('exec dd if=/dev/zero of=filler bs=4096')).toContain('No space'),
+    // The probes sync every file, so a power loss would only empty the page cache.
+    cutPower: () => run(`umount "$0"; ${mount}`),
+    close: () => run('umount "$0"'),
+  };
+}
+
+const hasExt4 = supported && ['/dev/loop-control', '/usr/sbin/mkfs.ext4'].every(fs.existsSync);
+
+describe.skipIf(!hasExt4).each([
+  ['the mount', openMount],
+  ['ext4', openExt4],
+])(`%s${hasExt4 ? '' : ' (skipped: needs root, FUSE, loop devices and mkfs.ext4)'}`, (_, open) => {
+  let namespace: Namespace;
+  let disk: FailingDisk;
+  const PRELUDE = `
+def file(name): return os.open(name, os.O_CREAT | os.O_RDWR)
+def attempt(call, *args):
+    try: print(call(*args))
+    except OSError as error: print(errno.errorcode[error.errno])`;
+  const probe = (script: string): Promise<string> => output(namespace.python(PRELUDE + script));
+  /** Returns the runs of equal bytes, such as `4196 o, 100 \0`. */
+  const listRuns = (name: string): string =>
+    [...fs.readFileSync(namespace.path(name), 'latin1').matchAll(/(.)\1*/g)]
+      .map(([run, byte]) => `${run.length} ${byte}`)
+      .join(', ');
+
+  beforeAll(async () => {
+    namespace = await Namespace.create();
+    disk = await open(namespace);
+  });
+  afterAll(() => disk.close());
+
+  test('keeps the pages of a failed fsync readable, but saves only those that are written again', async () => {
+    const names = ['overwritten', 'continued', 'rewritten', 'touched'];
+    const forEachFile = `\nfor name in ${JSON.stringify(names)}: fd = file(name);`;
+    await probe(`${forEachFile} os.write(fd, b'o' * 4196); os.fsync(fd)
+os.write(file('overwritten'), b'n' * 4096)
+for name in 'continued', 'rewritten', 'touched': os.pwrite(file(name), b'n' * 8192, 4196)`);
+    await disk.failSyncs(true);
+    expect(await probe(`${forEachFile} attempt(os.fsync, fd)`)).toBe('EIO\nEIO\nEIO\nEIO');
+    await disk.failSyncs(false);
+    const errors = await probe(`
+os.pwrite(file('continued'), b'l' * 8192, 12388)
+os.pwrite(file('rewritten'), b'n' * 8192, 4196)
+os.pwrite(file('touched'), b'n', 8192)${forEachFile} os.fsync(fd)`);
+    expect(errors).toBe('');
+    expect(names.map(listRuns)).toEqual([
+      '4096 n, 100 o',
+      '4196 o, 8192 n, 8192 l',
+      '4196 o, 8192 n',
+      '4196 o, 8192 n',
+    ]);
+    await disk.cutPower();
+    expect(names.map(listRuns)).toEqual([
+      '4196 o',
+      '4196 o, 8092 \0, 100 n, 8192 l',
+      '4196 o, 8192 n',
+      '4196 o, 3996 \0, 4096 n, 100 \0',
+    ]);
+  });
+
+  test('writes only to allocated blocks when it is full, and reports no free space', async () => {
+    const errors = await probe(`
+os.write(file('short'), b'x' * 100)
+os.ftruncate(file('sparse'), 1 << 20)
+ctypes.CDLL(None).fallocate(file('reserved'), 1, ctypes.c_long(0), ctypes.c_long(8192))
+os.posix_fallocate(file('allocated'), 0, 8192)
+os.posix_fallocate(file('truncated'), 0, 8192); os.truncate('truncated', 1)
+for name in 'short', 'sparse', 'reserved', 'allocated', 'truncated': os.fsync(file(name))`);
+    expect(errors).toBe('');
+    await disk.fill();
+    const probes = {
+      "os.pwrite, file('short'), b'x' * 1000000, 100": '3996',
+      "os.pwrite, file('short'), b'x', 4096": 'ENOSPC',
+      "os.pwrite, file('short'), b'y' * 4096, 0": '4096',
+      "os.write, file('sparse'), b'x' * 1000000": 'ENOSPC',
+      "os.write, file('reserved'), b'x' * 4096": '4096',
+      "os.write, file('allocated'), b'x' * 8192": '8192',
+      "os.pwrite, file('truncated'), b'x', 4096": 'ENOSPC',
+      "os.posix_fallocate, file('allocated'), 0, 4096": 'None',
+      "os.posix_fallocate, file('allocated'), 0, 1 << 20": 'ENOSPC',
+      "lambda: os.statvfs('.').f_bavail": '0',
+    };
+    const script = Object.keys(probes).map((call) => `\nattempt(${call})`);
+    expect((await probe(script.join(''))).split('\n')).toEqual(Object.values(probes));
   });
 });
 

@@ -7,7 +7,7 @@ import { cases, TEST_SEED } from '../../../base/cases.case.ts';
 import { type Random, random } from '../../../base/random.ts';
 import type { DiskResult, PowerLoss } from '../../../nemesis/disk-requests.ts';
 import { BackingStore, MAX_OPEN_FILES } from './backing-store.ts';
-import { PAGE } from './file-contents.ts';
+import { PAGE, startOfPage } from './allocated-blocks.ts';
 import { DEFAULT_LIMITS, FileSystem, type WritebackLimits } from './file-system.ts';
 import type { Inode } from './inode.ts';
 import { cutPower } from './power-loss.ts';
@@ -16,6 +16,7 @@ const scratch = mkdtempSync(join(tmpdir(), 'hermes-fs-'));
 afterAll(() => rmSync(scratch, { recursive: true }));
 
 const OWNER = { uid: 0, gid: 0 };
+const ACTIONS = ['write', 'write', 'write', 'append', 'truncate', 'sync', 'fail', 'cut'];
 
 class Fixture {
   readonly backing = mkdtempSync(join(scratch, 'backing-'));
@@ -70,32 +71,60 @@ describe('file contents', () => {
       const inode = disk.file('file', '');
       let current: Buffer = Buffer.alloc(0);
       let durable: Buffer = Buffer.alloc(0);
+      /** The pages that a failed sync has marked clean, and that were not written since. */
+      const failed = new Set<number>();
+      const dirty = new Set<number>();
       const seen = new Set<string>();
+      // Failed pages keep their old contents whenever the others are written.
+      const keepFailed = (bytes: Buffer): Buffer => {
+        const copy = Buffer.from(bytes);
+        for (const page of failed) pageAt(durable, page).copy(copy, page);
+        return copy;
+      };
 
       for (let step = 0; step < cases(1500); step++) {
-        const action = rng.pick(['write', 'write', 'write', 'append', 'truncate', 'sync', 'cut']);
+        const action = rng.pick(ACTIONS);
         if (action === 'write' || action === 'append') {
           const offset = action === 'append' ? current.length : drawOffset(rng);
           const bytes = Buffer.alloc(1 + (drawOffset(rng) >> 1), 1 + (step % 255));
           disk.fs.write(inode, offset, bytes);
           current = resize(current, Math.max(current.length, offset + bytes.length));
           bytes.copy(current, offset);
+          for (let page = startOfPage(offset); page < offset + bytes.length; page += PAGE) {
+            failed.delete(page);
+            dirty.add(page);
+          }
         } else if (action === 'truncate') {
           const size = drawOffset(rng);
           disk.fs.truncate(inode, size);
+          for (const page of failed)
+            if (size < current.length && page + PAGE > size) {
+              failed.delete(page);
+              durable = Buffer.from(durable);
+              pageAt(current, page).copy(durable, page);
+            }
           if (size <= current.length) durable = durable.subarray(0, size);
           else {
             const kept =
               durable.length - (current.length > durable.length ? durable.length % PAGE : 0);
+            for (const page of dirty)
+              if (page >= kept && current.length > durable.length) dirty.delete(page);
             durable = resize(
-              Buffer.concat([durable.subarray(0, kept), current.subarray(kept)]),
+              keepFailed(Buffer.concat([durable.subarray(0, kept), current.subarray(kept)])),
               size,
             );
           }
           current = resize(current, size);
+          for (const page of dirty) if (page >= size) dirty.delete(page);
         } else if (action === 'sync') {
           disk.fs.sync(inode);
-          durable = current;
+          durable = keepFailed(current);
+          dirty.clear();
+        } else if (action === 'fail') {
+          disk.fs.failSync(inode);
+          durable = resize(durable, current.length);
+          for (const page of dirty) failed.add(page);
+          dirty.clear();
         } else {
           const { counters } = disk.cut(loss, step);
           const actual = read(inode);
@@ -110,7 +139,9 @@ describe('file contents', () => {
             const page = pageAt(actual, offset);
             const isOld = page.equals(pageAt(durable, offset));
             const isNew = page.equals(pageAt(current, offset).subarray(0, page.length));
-            expect(isOld || isNew, `step ${step}, offset ${offset}`).toBe(true);
+            if (failed.has(offset) && !isNew) seen.add('failed page');
+            const isKept = isNew && !failed.has(offset);
+            expect(isOld || isKept, `step ${step}, offset ${offset}`).toBe(true);
             if (isOld !== isNew && offset < durable.length)
               seen.add(isOld ? 'old page' : 'new page');
           }
@@ -119,11 +150,13 @@ describe('file contents', () => {
             if (current[index] !== actual[index]) lost++;
           expect(counters['bytesDropped']).toBe(lost);
           current = durable = actual;
+          failed.clear();
+          dirty.clear();
         }
         expect(read(inode).equals(current), `step ${step}`).toBe(true);
       }
       const expected = loss === 'torn' ? ['new page', 'old page', 'partial append'] : ['old page'];
-      expect([...seen].sort()).toEqual(expected);
+      expect([...seen].sort()).toEqual(['failed page', ...expected]);
     },
   );
 

@@ -148,6 +148,12 @@ export class FileSystem {
     if (size === 0) inode.truncated = true;
   }
 
+  /** Allocates blocks, as `fallocate` does. */
+  reserve(inode: Inode, offset: number, length: number, keepsSize: boolean): void {
+    if (!keepsSize && offset + length > inode.size) this.truncate(inode, offset + length);
+    inode.contents.blocks.add(offset, length);
+  }
+
   /** With `auto_da_alloc`, ext4 writes a file that was truncated and rewritten when it is closed. */
   close(inode: Inode): void {
     // The kernel reports a close asynchronously, so an earlier one may arrive between the truncation and the writes.
@@ -163,6 +169,12 @@ export class FileSystem {
     for (const file of this.#writtenDirectly)
       this.#modify(file, (contents) => contents.flushDeviceCache());
     this.#writtenDirectly.clear();
+  }
+
+  /** Linux marks pages clean even if their writeback has failed. Direct writes have no such pages. */
+  failSync(inode: Inode): void {
+    if (!this.#writtenDirectly.has(inode) && this.#dirty.delete(inode))
+      this.#modify(inode, (contents) => contents.failSync());
   }
 
   flush(): void {
@@ -206,7 +218,8 @@ export class FileSystem {
 
   /** Applies `revert` to the contents of a file that has unsynced data, and returns the number of bytes lost. */
   revertContents(inode: Inode, revert: (contents: FileContents) => number): number {
-    const lost = this.#dirty.delete(inode) ? this.#modify(inode, revert) : 0;
+    const isVolatile = this.#dirty.delete(inode) || inode.contents.failedPages > 0;
+    const lost = isVolatile ? this.#modify(inode, revert) : 0;
     if (lost > 0) inode.reverted = true;
     inode.truncated = false;
     this.#writtenDirectly.delete(inode);

@@ -12,7 +12,9 @@ export function cutPower(fs: FileSystem, loss: PowerLoss, random: Random): DiskR
   const entriesDropped = loss === 'entries' ? fs.revertEntries() : 0;
   const after = new Map(walk(fs.root));
   const losses: { path: string; bytes: number }[] = [];
+  let failedPages = 0;
   for (const [path, inode] of after) {
+    failedPages += inode.contents.failedPages;
     const bytes = fs.revertContents(inode, (contents) =>
       contents.revert(loss === 'torn' ? random.split(path) : undefined),
     );
@@ -23,7 +25,12 @@ export function cutPower(fs: FileSystem, loss: PowerLoss, random: Random): DiskR
 
   losses.sort((a, b) => b.bytes - a.bytes);
   const bytesDropped = losses.reduce((sum, { bytes }) => sum + bytes, 0);
-  const counters = { bytesWritten, bytesDropped, entriesDropped };
+  const counters = {
+    bytesWritten,
+    bytesDropped,
+    entriesDropped,
+    ...(failedPages > 0 && { failedPages }),
+  };
   const dropped = losses.map(({ path, bytes }) => `${bytes} bytes of ${path}`);
   const reverted = [...new Set([...before.keys(), ...after.keys()])].filter(
     (path) => entriesDropped > 0 && before.get(path) !== after.get(path),

@@ -3,6 +3,8 @@ import { readFileSync, readlinkSync } from 'node:fs';
 import { constants } from 'node:os';
 import type { Counters } from '../../../nemesis/fault-site.ts';
 import type { DiskFailures } from '../../../nemesis/disk-requests.ts';
+import type { FileSystem } from '../fs/file-system.ts';
+import type { Inode } from '../fs/inode.ts';
 import { type FuseRequest, OK, type Response } from './protocol.ts';
 
 const { EINTR, EIO } = constants.errno;
@@ -12,24 +14,30 @@ const NO_COUNTS = { writesFailed: 0, syncsFailed: 0, syncsDelayed: 0 };
 /** An fsync that awaits its response. */
 interface Waiter {
   readonly request: FuseRequest;
-  readonly persist: () => void;
+  readonly inode: Inode;
   delay?: NodeJS.Timeout;
   killPoll?: NodeJS.Timeout;
 }
 
 export class FailureInjector {
+  readonly #fs: FileSystem;
   readonly #agentPid: number;
   readonly #waiters = new Map<bigint, Waiter>();
   #failures: DiskFailures = {};
   #counts = { ...NO_COUNTS };
 
   /** The agent's own requests never fail, so that it can damage files on a failing disk. */
-  constructor(agentPid: number) {
+  constructor(fs: FileSystem, agentPid: number) {
+    this.#fs = fs;
     this.#agentPid = agentPid;
   }
 
   get hasWaiters(): boolean {
     return this.#waiters.size > 0;
+  }
+
+  get isFull(): boolean {
+    return this.#failures.write === 'ENOSPC';
   }
 
   /** Applies new failures, also to the waiting fsyncs, and returns the counters of the previous ones. */
@@ -41,23 +49,32 @@ export class FailureInjector {
     return counts;
   }
 
-  checkWrite({ pid }: FuseRequest, isOverwrite = false): Response {
-    if (this.#failures.write === undefined || pid === this.#agentPid) return OK;
-    if (isOverwrite && this.#failures.sparesOverwrites) return OK;
+  /** Returns how many bytes of a range may be written, and the error of the others. A short write counts as failed. */
+  limitWrite(
+    { pid }: FuseRequest,
+    { contents }: Inode,
+    offset: number,
+    length: number,
+  ): { count: number; errno: Response } {
+    const { write, sparesOverwrites } = this.#failures;
+    if (write === undefined || pid === this.#agentPid) return { count: length, errno: OK };
+    const count = sparesOverwrites ? contents.blocks.countWritable(offset, length) : 0;
+    if (count === length) return { count, errno: OK };
     this.#counts.writesFailed += 1;
-    return constants.errno[this.#failures.write];
+    return { count, errno: constants.errno[write] };
   }
 
-  /** Responds to an fsync, now or later. It calls `persist` only if the fsync succeeds. */
-  sync(request: FuseRequest, persist: () => void): void {
-    if (request.pid === this.#agentPid) this.syncNow(request, persist);
-    else this.#schedule({ request, persist });
+  /** Responds to an fsync, now or later. */
+  sync(request: FuseRequest, inode: Inode): void {
+    if (request.pid === this.#agentPid) this.syncNow(request, inode);
+    else this.#schedule({ request, inode });
   }
 
-  syncNow(request: FuseRequest, persist: () => void): void {
+  syncNow(request: FuseRequest, inode: Inode): void {
     const fails = this.#failures.sync === 'EIO' && request.pid !== this.#agentPid;
     if (fails) this.#counts.syncsFailed += 1;
-    else persist();
+    else this.#fs.sync(inode);
+    if (fails && !this.#failures.staysDirty) this.#fs.failSync(inode);
     request.respond(fails ? EIO : OK);
   }
 
@@ -93,7 +110,7 @@ export class FailureInjector {
 
   #complete(waiter: Waiter): void {
     this.#remove(waiter);
-    this.syncNow(waiter.request, waiter.persist);
+    this.syncNow(waiter.request, waiter.inode);
   }
 
   #abort(waiter: Waiter, errno: number): void {

@@ -2,7 +2,7 @@
 import { constants } from 'node:fs';
 import { constants as os } from 'node:os';
 import type { UnsupportedError } from '../unsupported-calls.ts';
-import { PAGE } from '../fs/file-contents.ts';
+import { PAGE } from '../fs/allocated-blocks.ts';
 import { type FileSystem, FileSystemError, MAX_NAME_LENGTH } from '../fs/file-system.ts';
 import { currentTime, type Inode } from '../fs/inode.ts';
 import * as attributes from './extended-attributes.ts';
@@ -70,9 +70,10 @@ export function createOperations(
     init: encodeInit,
     statfs: () => {
       const { blocks, bavail, bsize, frsize } = fs.store.capacity();
+      const free = failures.isFull ? 0 : bavail;
       // The counts are in units of `frsize`, which Node has reported since 26.1.
       const sizes = [PAGE, MAX_NAME_LENGTH, frsize || bsize];
-      return Buffer.concat([struct([blocks, bavail, bavail, 2 ** 24, 2 ** 24], sizes)], 80);
+      return Buffer.concat([struct([blocks, free, free, 2 ** 24, 2 ** 24], sizes)], 80);
     },
     interrupt: (request) => failures.interrupt(request.body.readBigUInt64LE(0)),
     forget: (request, inode) => fs.release(inode, request.u64(0)),
@@ -148,25 +149,28 @@ export function createOperations(
     },
     read: (request, inode) => inode.contents.read(request.u64(8), request.u32(16)),
     write: (request, inode) => {
+      const offset = request.u64(8);
       const length = request.u32(16);
-      const isOverwrite = request.u64(8) + length <= inode.size;
       // The writeback of a mapped page has no caller that could see the error.
-      const errno =
-        request.u32(20) & FUSE_WRITE_CACHE ? OK : failures.checkWrite(request, isOverwrite);
-      if (errno !== OK) return errno;
+      const { count, errno } =
+        request.u32(20) & FUSE_WRITE_CACHE
+          ? { count: length, errno: OK }
+          : failures.limitWrite(request, inode, offset, length);
+      if (count === 0 && errno !== OK) return errno;
       const isDirect = (request.u32(32) & constants.O_DIRECT) !== 0;
-      fs.write(inode, request.u64(8), request.body.subarray(40, 40 + length), { isDirect });
-      return struct([], [length, 0]);
+      fs.write(inode, offset, request.body.subarray(40, 40 + count), { isDirect });
+      return struct([], [count, 0]);
     },
     fallocate: (request, inode) => {
-      const end = request.u64(8) + request.u64(16);
+      const offset = request.u64(8);
+      const length = request.u64(16);
       const mode = request.u32(24);
       if (mode & ~FALLOC_FL_KEEP_SIZE) return reject(`fallocate with mode ${mode}`, 'EOPNOTSUPP');
-      const errno = failures.checkWrite(request);
-      if (errno === OK && mode === 0 && end > inode.size) fs.truncate(inode, end);
+      const { errno } = failures.limitWrite(request, inode, offset, length);
+      if (errno === OK) fs.reserve(inode, offset, length, mode === FALLOC_FL_KEEP_SIZE);
       return errno;
     },
-    fsync: (request, inode) => failures.sync(request, () => fs.sync(inode)),
+    fsync: (request, inode) => failures.sync(request, inode),
 
     opendir: () => struct([++lastHandle, 0]),
     readdir: (request, inode) => {
@@ -182,7 +186,7 @@ export function createOperations(
       return OK;
     },
     // The kernel locks the directory during this request, so delaying it would block every lookup.
-    fsyncdir: (request, inode) => failures.syncNow(request, () => fs.sync(inode)),
+    fsyncdir: (request, inode) => failures.syncNow(request, inode),
   };
 
   const byOpcode = new Map<number, Operation>(

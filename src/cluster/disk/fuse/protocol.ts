@@ -1,6 +1,6 @@
 /** Decodes and encodes the messages of FUSE 7.31, as defined in `linux/fuse.h`, on little-endian machines. */
 import { writevSync } from 'node:fs';
-import { PAGE } from '../fs/file-contents.ts';
+import { PAGE } from '../fs/allocated-blocks.ts';
 import type { Inode } from '../fs/inode.ts';
 
 // prettier-ignore

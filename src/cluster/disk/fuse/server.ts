@@ -79,7 +79,7 @@ async function start(directory: string): Promise<Mount> {
     );
   const workerData = [...UNMOUNT_FLAGS, directory];
   await once(new Worker(WATCHDOG, { eval: true, workerData }), 'online');
-  const failures = new FailureInjector(process.ppid);
+  const failures = new FailureInjector(fs, process.ppid);
   const unsupported = new Map<string, UnsupportedError>();
   const breakpoint = new BreakpointHandler(
     fs,

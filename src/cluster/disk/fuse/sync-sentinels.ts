@@ -5,7 +5,7 @@
  */
 import { constants } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { PAGE } from '../fs/file-contents.ts';
+import { PAGE } from '../fs/allocated-blocks.ts';
 import type { FileSystem } from '../fs/file-system.ts';
 import type { Inode } from '../fs/inode.ts';
 import {

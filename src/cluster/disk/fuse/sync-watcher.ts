@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { parentPort, Worker } from 'node:worker_threads';
 import { AGENT_ENTRY } from '../agent-client.ts';
-import { PAGE } from '../fs/file-contents.ts';
+import { PAGE } from '../fs/allocated-blocks.ts';
 import { SENTINEL_NAMES } from './sync-sentinels.ts';
 
 const PROT_READ_WRITE = 3;
