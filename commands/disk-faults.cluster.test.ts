@@ -1,5 +1,5 @@
 /** Injects disk faults into unmodified servers, end to end. */
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { start } from '../src/cli/start.case.ts';
@@ -14,15 +14,42 @@ const skipped = mount === true ? '' : ` (skipped: ${mount})`;
 const REDIS =
   '--target redis --nodes 1 --workload set --rate 200 --failover 0.5 --nemesis-after append';
 
-async function fuzz(line: string): Promise<Results> {
+async function fuzz(line: string, env = {}): Promise<Results> {
   const argv = ['fuzz', ...line.split(' '), '--seed', '1', '--json', '--store', dir];
-  const { stdout, stderr } = await start(argv, { HERMES_STATE: join(dir, 'state') }).ended;
+  const { stdout, stderr } = await start(argv, { HERMES_STATE: join(dir, 'state'), ...env }).ended;
   expect(stdout, stderr).toContain('"valid"');
   expect(readFileSync('/proc/self/mounts', 'utf8')).not.toMatch(/^hermes \S*\.hermes-data/m);
   return JSON.parse(stdout) as Results;
 }
 
+/** Writes a schedule that fails the fsyncs and, after the restart, cuts the power. Returns its path. */
+function writeFailedSyncs(): string {
+  const faults = [
+    { kind: 'disk', shape: 'eio', atNs: 0.2e9, forNs: 1e9, params: { onSync: 1 } },
+    { kind: 'power', shape: 'all', atNs: 3e9, forNs: 0.1e9 },
+  ].map((fault) => ({ ...fault, nodes: ['n1'] }));
+  const file = join(dir, 'failed-syncs.js');
+  writeFileSync(file, `export default { name: 'eio', schedule: () => ${JSON.stringify(faults)} };`);
+  return file;
+}
+
 describe.runIf(mount === true)(`on FUSE${skipped}`, () => {
+  test.each([
+    ['ignores them', false, { IGNORES_ERRORS: '1', TRUSTS_LOG: '1' }],
+    ['exits and writes its log again', true, {}],
+  ])('after failed fsyncs, a store that %s is valid: %s', async (_, valid, env) => {
+    const target = join(import.meta.dirname, '../src/cli/log-store.case.ts');
+    // Each key is retired early and each record has its own pages, so that no later write hides the loss.
+    const results = await fuzz(
+      `--target ${target} --runtime process --nemesis ${writeFailedSyncs()} --time-limit 4 --rate 100 --keys 2 --ops-per-key 4`,
+      { ...env, RECORD_BYTES: '4095' },
+    );
+    expect(results, results.why).toMatchObject({ valid, left: [] });
+    const [error, loss] = results.faults.map(({ counters }) => counters);
+    expect(error?.['syncsFailed']).toBeGreaterThan(0);
+    if (!valid) expect(loss?.['failedPages']).toBeGreaterThan(0);
+  });
+
   test('a power loss discards the writes that Redis did not sync', async () => {
     const { valid, faults, left } = await fuzz(
       `${REDIS} --runtime process --time-limit 3 --nemesis power:all --arg=--appendfsync --arg=no`,

@@ -189,8 +189,11 @@ export interface Target<V = Value> {
    * Where acknowledged data is kept. With `disk`, `hermes hunt` and `--nemesis fitted` also kill all nodes at once and
    * cut their power. Otherwise they always spare a node that has the data. A default run kills the only node of a cluster
    * unless this is `memory`.
+   *
+   * `failedSyncs` declares that the data also survives failed fsyncs, a restart and a later power loss. Linux keeps the
+   * pages of a failed fsync readable but never writes them, so a node that restarts must write them again.
    */
-  readonly survives?: { readonly data: 'memory' | 'disk' };
+  readonly survives?: { readonly data: 'memory' | 'disk'; readonly failedSyncs?: boolean };
   /**
    * Returns the settings that `hermes fuzz` and `hermes hunt` draw from the seed, for the version that the server reports.
    * A server setting may change how often rare code runs, such as snapshots or elections, but never what the system promises.

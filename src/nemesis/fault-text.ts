@@ -181,6 +181,9 @@ function formatParams(params: Fault['params']): string {
     ratePpm: (x) => `${x > 0 ? '+' : ''}${x} ppm`,
     torn: (x) => (x === 1 ? 'with torn writes' : ''),
     onGrowth: (x) => (x === 1 ? 'for growing files' : ''),
+    cutsPower: (x) => (x === 1 ? 'until a power loss' : ''),
+    mounted: () => '',
+    staysDirty: () => '',
     onSync: (x) => (x === 1 ? 'on fsync' : 'on write'),
   };
   return Object.entries(params)

@@ -13,6 +13,7 @@ import { findLongOutage } from './run/outages/long-outage.ts';
 import { collectPanics } from './run/verdict/review-logs.ts';
 import { decideRunVerdict, mustServe } from './run/verdict/run-verdict.ts';
 import { exceedsPromise } from './run/verdict/damaged-nodes.ts';
+import { ignoresFailedSyncs } from './run/verdict/failed-syncs.ts';
 import { nameOwnStall } from './run/verdict/own-stall.ts';
 import { suggestLeaderOnly } from './run/results/leader-only-hint.ts';
 import { readLogExcerpt } from './run/logs/log-excerpt.ts';
@@ -30,7 +31,7 @@ import { makeResults, type Results } from './run/results/results.ts';
 import { hasHandovers } from '../nemesis/fault.ts';
 import { narrowPlan } from './plan/caveat.ts';
 import { ruleOutFailover } from './run/results/rule-out-failover.ts';
-import { findModeTarget } from './plan/plan-context.ts';
+import { declaresFailedSyncs, findModeTarget } from './plan/plan-context.ts';
 import { isFailedRecovery } from './run/verdict/unknown-reasons.ts';
 import { listShortfalls } from './run/results/load-shortfall.ts';
 import { listUntestedFaults } from './run/results/untested-faults.ts';
@@ -184,6 +185,10 @@ function decideVerdict(
       findModeTarget(plan.mode?.name, context).fixedLeader !== true,
     // With --expect, the user names the guarantee, so it does not matter what the system promises.
     trustsFiles: plan.expect === undefined && exceedsPromise(runRecord, context.subject.target),
+    mayTrustCache: () =>
+      !declaresFailedSyncs(plan.mode?.name, context) &&
+      plan.expect === undefined &&
+      !ignoresFailedSyncs(runRecord.faults, plan.nodes, history.events, context.workload),
     distortsWaits: distortsWaits(context.subject.target),
     damagedValue: plan.workload.payloads && findDamage(history),
   });

@@ -94,7 +94,9 @@ export function replicaTarget(
     status: fetchStatus,
     ...(protocol?.hasLeader === true && { leader: findLeader }),
     ...(protocol?.members !== undefined && { members: createMemberChanges(protocol.members) }),
-    ...(protocol !== undefined && { survives: getFaultModel(protocol, options.options) }),
+    ...(protocol !== undefined && {
+      survives: { ...getFaultModel(protocol, options.options), failedSyncs: true },
+    }),
     dataFiles: ['log'],
     ...(protocol?.repairsLogs === true &&
       getFaultModel(protocol, options.options).data === 'disk' && {

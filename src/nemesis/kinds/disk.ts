@@ -1,6 +1,6 @@
 /**
  * Disk faults, which either make a node exit or slow it down. If `atOnce` is 1, the node writes immediately instead of
- * waiting for its next write. The built-in store injects them itself, and other systems get them from the file system.
+ * waiting for its next write. The built-in store injects them itself unless `mounted` is 1, and other systems get them from the file system.
  */
 import { given } from '../../base/given.ts';
 import type { Random } from '../../base/random.ts';
@@ -37,16 +37,15 @@ export const disk: FaultKindSpec = {
     bytesDropped: 1,
   },
   begin: (active, site, coordinator) =>
-    (site.disks?.hasFaultPoints === false ? throughFileSystem : insidePrograms)(
-      active,
-      site,
-      coordinator,
-    ),
+    (site.disks?.hasFaultPoints === false || active.fault.params['mounted'] === 1
+      ? throughFileSystem
+      : insidePrograms)(active, site, coordinator),
   shapes: {
     full: {
       mayCrash: true,
       draw: onOneNode((random) => ({ atOnce: random.below(2), survivors: 1 })),
-      drawExternal: onAnyNode(() => ({})),
+      // This is a property of the file system, so it is the same for the faults of a sequence.
+      drawExternal: onAnyNode((random) => ({ onGrowth: random.split('onGrowth').below(2) })),
       inside: ({ atOnce }) => ({ disk: 'full', atOnce: atOnce === 1 }),
     },
     eio: {
@@ -56,7 +55,8 @@ export const disk: FaultKindSpec = {
         atOnce: random.below(2),
         survivors: 1,
       })),
-      drawExternal: onAnyNode((random) => ({ onSync: random.below(2) })),
+      // A power loss may follow by chance, and few systems promise to survive it if the pages were marked clean.
+      drawExternal: onAnyNode((random) => ({ onSync: random.below(2), staysDirty: 1 })),
       inside: ({ onSync, atOnce }) => ({
         disk: 'eio',
         onSync: onSync === 1,
@@ -113,10 +113,14 @@ function* throughFileSystem(
     return yield* cutPowerBeforeSync(active, site, coordinator);
   yield* fail(listFailures(fault.shape, fault.params));
   active.undo = function* () {
+    const cutsPower = fault.params['cutsPower'] === 1;
+    if (cutsPower) yield* cutPower(active, site, coordinator, 'unsynced');
     yield* fail({});
-    if (!counters['writesFailed'] && !counters['syncsFailed']) return;
-    // After an I/O error, many servers exit or stop writing until an operator restarts them.
-    yield* killNodes(active, site, coordinator);
+    if (!cutsPower) {
+      if (!counters['writesFailed'] && !counters['syncsFailed']) return;
+      // After an I/O error, many servers exit or stop writing until an operator restarts them.
+      yield* killNodes(active, site, coordinator);
+    }
     yield* active.undo();
   };
 }
@@ -136,10 +140,12 @@ function* cutPowerBeforeSync(
   yield* send({ op: 'breakpoint', wasKilled: true });
 }
 
-function listFailures(shape: string, { onSync, onGrowth, delayMs = 100 }: Params): DiskFailures {
+function listFailures(shape: string, params: Params): DiskFailures {
+  const { onSync, onGrowth, staysDirty, delayMs = 100 } = params;
   if (shape === 'slow') return { syncDelayMs: delayMs };
   if (shape === 'full')
     return { write: 'ENOSPC', ...(onGrowth === 1 && { sparesOverwrites: true }) };
-  if (shape === 'eio') return onSync === 1 ? { sync: 'EIO' } : { write: 'EIO' };
+  if (shape === 'eio')
+    return onSync === 1 ? { sync: 'EIO', staysDirty: staysDirty === 1 } : { write: 'EIO' };
   throw new Error(`disk has no shape "${shape}"`);
 }

@@ -34,7 +34,7 @@ export function drawFault(
     getSelector({ kind, shape }, external)?.(random, nodes) as Selection;
   let drawn = select();
   while (fixedLeader && kind === 'member' && drawn.nodes[0] === nodes[0]) drawn = select();
-  const { percent, survivors, atOnce } = drawn.params;
+  const { percent, survivors, atOnce, onGrowth } = drawn.params;
   const params = {
     ...drawn.params,
     ...(percent !== undefined && {
@@ -47,6 +47,8 @@ export function drawFault(
     ...(shape === 'rolling' &&
       external && { gapMs: Math.round(Math.max(failoverNs, durable ? 0 : REJOIN_NS) / 1e6) }),
     ...(atOnce !== undefined && mustTakeEffect && { atOnce: 1 }),
+    // A node that writes only to preallocated files would not notice a disk that accepts overwrites.
+    ...(onGrowth !== undefined && mustTakeEffect && { onGrowth: 0 }),
   };
   const fault = { ...ON_SCHEDULE, ...drawn, id: 0, kind, shape, atNs: 0, forNs: 0, params };
   const usualNs = (failoverNs * random.pick(lengths) * random.between(77, 130)) / 100;

@@ -39,6 +39,8 @@ export interface EpisodeOptions {
   readonly restarts: boolean;
   /** If set, files may be damaged while all nodes are down. */
   readonly damage: DamageOptions | undefined;
+  /** Whether a script may fail the fsyncs of all nodes before a power loss. */
+  readonly failsSyncs: boolean;
   /** If set, some episodes are catch-ups, or crash the leader under large values. */
   readonly scripts: ScriptOptions | undefined;
   /** The maintenance operations that disk errors and catch-ups may meet. */

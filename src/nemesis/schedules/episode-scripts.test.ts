@@ -67,6 +67,28 @@ describe('a default run', () => {
     expect(plans.map(({ caveat }) => caveat).filter(Boolean)).toEqual([]);
   });
 
+  const DECLARED = { survives: { data: 'disk', failedSyncs: true } };
+
+  test.each<[PlanRequest, object | undefined, boolean]>([
+    [ETCD, undefined, false],
+    [{ ...ETCD, nemesis: ['disk,power'] }, undefined, false],
+    [{ ...ETCD, nemesis: ['disk:eio,power'] }, undefined, true],
+    [ETCD, DECLARED, true],
+    [{ ...ETCD, nodes: 1 }, DECLARED, true],
+    [{ ...ETCD, nemesis: ['kill,power'] }, DECLARED, false],
+    [{}, undefined, true],
+  ])('with %j and %j fails the fsyncs before a power loss: %s', async (flags, target, expected) => {
+    for (const plan of await planSeeds(flags, target, {}, 5)) {
+      const [script = []] = listScripts(plan, 'failed fsyncs');
+      expect(listKinds(script)).toEqual(expected ? ['disk', 'power'] : []);
+      const dropping = plan.faults.filter(
+        ({ params }) => params['onSync'] && !params['staysDirty'],
+      );
+      // The built-in store injects its other disk errors itself.
+      if (plan.protocol === '') expect(dropping).toEqual(script.slice(0, 2));
+    }
+  });
+
   test('has a full disk that accepts overwrites during the maintenance operation', async () => {
     for (const plan of await planSeeds(ETCD)) {
       const [[, error] = []] = listScripts(plan, 'disk error in maintenance');

@@ -1,6 +1,7 @@
 /**
- * Draws the episodes whose faults depend on each other: catch-ups, crashes of the leader under large values, and disk
- * errors in a maintenance operation. A node that independent faults stop misses only a few small updates, and so never needs a state transfer.
+ * Draws the episodes whose faults depend on each other: catch-ups, crashes of the leader under large values, disk
+ * errors in a maintenance operation, and failed fsyncs before a power loss.
+ * A node that independent faults stop misses only a few small updates, and so never needs a state transfer.
  */
 import { given } from '../../base/given.ts';
 import type { NodeName } from '../../base/operation.ts';
@@ -59,6 +60,7 @@ const SECOND_LAG_WEIGHT = 3;
 const STALL_MS = 200;
 /** If a run may not kill a node, it crashes the leader under large values with this fault. */
 const POWER_LOSS: Shape = { kind: 'power', shape: 'minority' };
+const TOTAL_POWER_LOSS: Shape = { kind: 'power', shape: 'all' };
 const DISK_ERRORS = ['full', 'eio'];
 /** This is enough for several attempts of a maintenance operation. */
 const FAILED_DISK_NS = 1e9;
@@ -118,11 +120,13 @@ export function listScripts(
       : [],
     ({ name, error }) => drawFailedMaintenance(draw, name, error),
   );
+  const failsSyncs = options.failsSyncs && allowsShape(choices, TOTAL_POWER_LOSS);
+  const syncs = cycle('failed fsyncs', failsSyncs ? [draw] : [], drawFailedSyncs);
   // With a time limit, the disk error comes first, because it is brief. Without one, the crashes do, because a crash at
   // a disk operation would have to wait for the follower of a catch-up.
   return isLimited
-    ? [...failures, ...catchUps, ...crashes, ...catchUps]
-    : [...crashes, ...catchUps, ...failures];
+    ? [...failures, ...catchUps, ...crashes, ...syncs, ...catchUps]
+    : [...crashes, ...catchUps, ...failures, ...syncs];
 }
 
 function listVariants(draw: Draw): Variant[] {
@@ -268,6 +272,26 @@ function drawFailedMaintenance(draw: Draw, maintenance: string, shape: string): 
     { fault: { ...awaitUpdate(isolation, draw), end: { type: 'enclosed' } } },
     { fault: withTrigger(withMaintenance(failure, maintenance), AT_ONCE) },
   ];
+}
+
+/**
+ * The first error ends with a power loss, because the next append would write the last page of a log again. After the second,
+ * the nodes restart and serve an update on top of pages that their disks lack. An intact majority would hide either loss.
+ */
+function drawFailedSyncs(draw: Draw): ScriptedFault[] {
+  const { random, failoverNs } = draw;
+  const loss = drawFault(random, TOTAL_POWER_LOSS, STYLE, draw);
+  const params = { onSync: 1, mounted: 1 };
+  const error: Fault = { ...loss, kind: 'disk', shape: 'eio', params, forNs: FAILED_DISK_NS };
+  const faults = [
+    { ...error, params: { ...params, cutsPower: 1 } },
+    error,
+    { ...loss, forNs: Math.ceil(BRIEF * failoverNs) },
+  ];
+  const due = afterRecovery(WAIT_FAILOVERS * failoverNs);
+  return faults.map((fault, i) => ({
+    fault: awaitUpdate({ ...fault, atNs: i * FAILED_DISK_NS, due }, draw),
+  }));
 }
 
 function drawOn(draw: Draw, node: NodeName, kinds: readonly FaultKind[], length: number): Fault {

@@ -8,6 +8,7 @@ import type { DamageOptions, ScriptOptions } from '../../nemesis/schedules/episo
 import type { FaultSet } from './fault-set.ts';
 import {
   declaresDurability,
+  declaresFailedSyncs,
   findDataLocation,
   findMode,
   hasDynamicQuorum,
@@ -100,6 +101,26 @@ export function planScriptOptions(
     seesSteps: choices.some(({ kind }) => kind === 'power') && mayMix(request, context),
     sparesOthers: findDataLocation(request.mode, context) === 'memory',
   };
+}
+
+/** A system that does not declare that it survives failed fsyncs gets them before a power loss only if the user names both. */
+export function mayFailSyncs(
+  request: PlanRequest,
+  context: PlanContext,
+  { usable, hasDefaults }: FaultSet,
+): boolean {
+  const error = { kind: 'disk', shape: 'eio' } as const;
+  if (!mayMix(request, context)) return false;
+  if (!declaresFailedSyncs(request.mode, context)) {
+    const named = usable.filter(({ kind, shapesNamed }) => shapesNamed || kind === 'power');
+    return allowsShape(named, error) && named.some(({ kind }) => kind === 'power');
+  }
+  if (allowsShape(usable, error)) return true;
+  const { capabilities } = context;
+  const mode = findMode(request.mode, context);
+  const isTolerated = !(mode && findFaultCaveat(mode, error));
+  const isSupported = capabilities.disk === true && typeof capabilities['disk:eio'] !== 'string';
+  return hasDefaults && isTolerated && isSupported;
 }
 
 function explainUnsuitable({ mode }: PlanRequest, context: PlanContext): string | undefined {

@@ -128,6 +128,12 @@ export function findDataLocation(
   return (survives ?? context.subject.target.survives)?.data;
 }
 
+/** Returns whether the system promises to survive failed fsyncs, a restart and a later power loss in the requested mode. */
+export function declaresFailedSyncs(requested: string | undefined, context: PlanContext): boolean {
+  const { survives } = findModeTarget(findMode(requested, context)?.name, context);
+  return (survives ?? context.subject.target.survives)?.failedSyncs === true;
+}
+
 /** Returns whether the system keeps its data on disk in the requested mode, so that all its nodes may crash at once. */
 export function declaresDurability(requested: string | undefined, context: PlanContext): boolean {
   return context.subject.recoversAll === true || findDataLocation(requested, context) === 'disk';

@@ -26,7 +26,12 @@ import {
   keepsPlannedTimes,
   type PlanContext,
 } from './plan-context.ts';
-import { listAddedFaults, planDamage, planScriptOptions } from './plan-added-faults.ts';
+import {
+  listAddedFaults,
+  mayFailSyncs,
+  planDamage,
+  planScriptOptions,
+} from './plan-added-faults.ts';
 import { planFailover, planTimeUnit } from './plan-failover.ts';
 import { listOwnMaintenance } from './plan-maintenance.ts';
 import { explainNoMemberChanges, findReplicas, MIN_OPS_FOR_BOTH } from './plan-handovers.ts';
@@ -130,6 +135,7 @@ export function planEpisodes(
     isTimed,
     restarts: omittedActions[RESTART] === undefined && !drawsAllKinds(preset),
     damage: variation.hasBackground && planDamage(request, context, faults, nodes),
+    failsSyncs: mayFailSyncs(request, context, faults),
     scripts: typeof scripts === 'string' ? undefined : scripts,
     maintenance: listOwnMaintenance(request, context),
     triggers: listTriggers(request, context),

@@ -53,6 +53,8 @@ export interface FaultRecord {
    * was not reached.
    */
   readonly startNs: number | undefined;
+  /** The time from which the fault was certainly in force. */
+  readonly injectedNs?: number;
   /** The time at which healing started. Healing, which may include a restart, finished at `stopNs`. */
   readonly endNs: number | undefined;
   readonly stopNs: number | undefined;

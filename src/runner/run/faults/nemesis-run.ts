@@ -383,6 +383,7 @@ export class NemesisRun {
     const { system, inject = system.inject.bind(system) } = this.#options;
     this.#moments.inject(entry, this.#sequences.findNext(entry), inject, (report) => {
       entry.state = 'on';
+      entry.injectedNs = this.#now();
       this.#applyReport(entry, report);
       onInjected?.();
       this.#sequences.scheduleCompanions(entry);

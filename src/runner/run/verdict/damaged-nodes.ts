@@ -79,16 +79,21 @@ export function excuseDamagedNodes(run: RunRecord): RunRecord {
 }
 
 /** Excuses the anomalies that followed file damage, for a system that does not promise to detect it. */
-export function beyondPromise({
-  verdict,
-  faults,
-  crashes,
-  panics = [],
-  violation,
-  trustsFiles,
-}: RunFacts): Doubt | undefined {
-  const [first] = damagingFaults(faults);
-  if (verdict.valid !== false || first === undefined || !trustsFiles) return undefined;
+export function beyondPromise(facts: RunFacts): Doubt | undefined {
+  const [first] = damagingFaults(facts.faults);
+  if (first === undefined || !facts.trustsFiles) return undefined;
+  const cause = `files of ${damagedNodes(facts.faults).join(' and ')} were damaged`;
+  return excuseAnomalies(facts, first, cause, 'guarantee to detect corruption');
+}
+
+/** Excuses the anomalies that followed a fault. `cause` continues "After", and `promise` continues "The system does not". */
+export function excuseAnomalies(
+  { verdict, crashes, panics = [], violation }: RunFacts,
+  first: FaultRecord,
+  cause: string,
+  promise: string,
+): Doubt | undefined {
+  if (verdict.valid !== false) return undefined;
   if (violation !== undefined && violation.timeNs < (first.startNs ?? 0)) return undefined;
   // No system needs a promise to be free of programming errors and memory faults.
   if (crashes.some((exit) => classifyExit(exit) === 'bug')) return undefined;
@@ -97,7 +102,7 @@ export function beyondPromise({
   const types = [...new Set(anomalies.map(({ type }) => type))];
   return {
     reason: 'beyond-promise',
-    why: `After files of ${damagedNodes(faults).join(' and ')} were damaged, the run showed anomalies (${types.join(', ')}). The system does not guarantee to detect corruption, so they violate no guarantee; hermes check on the run's history.jsonl shows the evidence. The first: ${anomalies[0]?.why}`,
+    why: `After ${cause}, the run showed anomalies (${types.join(', ')}). The system does not ${promise}, so they violate no guarantee; hermes check on the run's history.jsonl shows the evidence. The first: ${anomalies[0]?.why}`,
     detail: { types, crashes: anomalies.filter(isCrash).length },
   };
 }

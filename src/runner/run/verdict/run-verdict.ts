@@ -9,6 +9,7 @@ import type { Span } from '../../plan/sim-conditions.ts';
 import { excuseAbortedSocket } from './aborted-socket.ts';
 import { beyondPromise } from './damaged-nodes.ts';
 import { explainWeakExits, groupExits } from './excused-exits.ts';
+import { excuseFailedSyncs } from './failed-syncs.ts';
 import { excuseExhaustion } from './payload-verdict.ts';
 import { findInternal, findStuck, listCrashes, listViolations } from './run-anomalies.ts';
 import type { RunContext, RunEvents, RunFacts } from './run-facts.ts';
@@ -47,6 +48,7 @@ const RULES: readonly Rule[] = [
   ['unknown', ({ unmet }) => explainUnmet(true, unmet)],
   ['premise', ({ unmet, verdict }) => explainUnmet(verdict.valid, unmet)],
   ['excuse', beyondPromise],
+  ['excuse', excuseFailedSyncs],
   ['excuse', doubts.clockMoved],
   ['excuse', excuseAbortedSocket],
   ['excuse', excuseUnsupportedCall],
