@@ -81,6 +81,8 @@ test.runIf(isInstalled(etcd))(
   'etcd: teardown removes only the keys and leases of its run',
   async () => {
     const [own, other] = await twoRuns(etcd);
+    const copy = await etcd.peek?.(own.node, KEY, signal);
+    expect(copy?.ts).toBe('mod_revision 4, version 2');
     const watch = (): Promise<Outcome> => own.invoke('watch', 0, 1);
     await expect.poll(watch, { timeout: 20_000 }).toMatchObject({
       result: [
@@ -131,6 +133,8 @@ test.runIf(isInstalled(zookeeper))(
     const { version } = await zk.get(parent);
     await own.invoke('read', KEY);
     expect(await zk.get(parent)).toMatchObject({ version: version + 1 });
+    const copy = await zookeeper.peek?.(own.node, KEY, signal);
+    expect(copy?.ts).toMatch(/^mzxid 0x[\da-f]{1,9}, version 1$/);
     await own.teardown();
     await own.teardown();
     expect((await zk.children('/')).toSorted()).toEqual([keyPrefix(other.node), 'zookeeper']);

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { PlanContext } from '../../plan/plan-context.ts';
 import type { Plan } from '../../plan/plan.ts';
 import target from '../fixtures/table-store.case.ts';
-import { createObjectCheck, findLostObjects, type InspectedRun } from './lost-objects.ts';
+import { findLostObjects, type InspectedRun, mayLoseObjects } from './lost-objects.ts';
 
 type Listing = (node: string, seconds: number) => readonly string[] | undefined;
 
@@ -50,10 +50,9 @@ test.each([
   ['memory', 'pause', true],
 ])('in the mode %s, the objects must survive a %s: %s', (name, kind, isChecked) => {
   const plan = {
-    workload: {},
     mode: { name },
     faults: [{ kind, shape: 'one' }],
   } as unknown as Plan;
   const context = { subject: { target }, modes: target.modes } as PlanContext;
-  expect(createObjectCheck(plan, context) !== undefined).toBe(isChecked);
+  expect(mayLoseObjects(plan, context)).toBe(!isChecked);
 });

@@ -24,7 +24,6 @@ const RETRY_NS = 200e6;
 export function createObjectCheck(plan: Plan, context: PlanContext): RunExtension | undefined {
   // The user's own code may remove an object on purpose.
   if (plan.workload.isTest || plan.suite !== undefined) return undefined;
-  if (plan.faults.some((fault) => mayLoseData(fault, plan, context))) return undefined;
   let created: readonly string[] = [];
   let run: RunControls;
   let anomaly: Anomaly | undefined;
@@ -36,8 +35,8 @@ export function createObjectCheck(plan: Plan, context: PlanContext): RunExtensio
     },
     start: (controls) => void (run = controls),
     conclude(done) {
-      // A simulated run must take no extra turn.
-      if (created.length === 0) return done();
+      // Only the run's own plan has the final faults, which may be those of another run on the same cluster.
+      if (created.length === 0 || mayLoseObjects(run.plan, context)) return done();
       void findLostObjects(run, created, plan.final.timeoutMs * 1e6).then((found) => {
         anomaly = found;
         done();
@@ -47,12 +46,13 @@ export function createObjectCheck(plan: Plan, context: PlanContext): RunExtensio
   };
 }
 
-function mayLoseData(fault: Fault, plan: Plan, context: PlanContext): boolean {
+/** Returns whether a fault has a caveat, or discards data that the system does not promise to keep. */
+export function mayLoseObjects(plan: Plan, context: PlanContext): boolean {
   const mode = findMode(plan.mode?.name, context);
-  if (mode !== undefined && findFaultCaveat(mode, fault) !== undefined) return true;
-  const needsDurability =
-    killsNodes(fault) || KINDS[fault.kind].needsDurability?.(fault.shape, true);
-  return needsDurability === true && !declaresDurability(plan.mode?.name, context);
+  if (mode !== undefined && plan.faults.some((fault) => findFaultCaveat(mode, fault))) return true;
+  const needsDurability = (fault: Fault): boolean =>
+    killsNodes(fault) || KINDS[fault.kind].needsDurability?.(fault.shape, true) === true;
+  return plan.faults.some(needsDurability) && !declaresDurability(plan.mode?.name, context);
 }
 
 /** An object is lost if no node shows it until the timeout, and every node then responds without it. */
