@@ -129,6 +129,7 @@ function describeEnd(end: End): string {
     case 'takeover':
       return end.updates === 0 ? 'without updates' : '';
     case 'duration':
+      return end.prolongation ? 'until well after the takeover' : '';
     case 'outage':
     case 'crash':
     case 'failover':

@@ -6,6 +6,7 @@ import type {
   Handover,
   Part,
   Precondition,
+  Prolongation,
   Timing,
   Trigger,
   Wait,
@@ -83,6 +84,10 @@ export function findEpisode({ part }: Timing): Episode | undefined {
 
 export function findHandover({ part }: Timing): Handover | undefined {
   return part?.type === 'handover' ? part : undefined;
+}
+
+export function findProlongation({ end }: Timing): Prolongation | undefined {
+  return 'prolongation' in end ? end.prolongation : undefined;
 }
 
 export function findSequence({ due }: Timing): number | undefined {

@@ -132,7 +132,7 @@ export interface DiskWritesWait {
 
 export type End =
   /** The fault is healed after `forNs`. */
-  | { readonly type: 'duration' }
+  | { readonly type: 'duration'; readonly prolongation?: Prolongation }
   /** The long outage of an application's dependency begins once the application is idle, and then lasts for `forNs`. */
   | { readonly type: 'outage' }
   /** The faults of its sequence that are planned within `forNs` occur while it is active, and it waits for them. */
@@ -145,6 +145,17 @@ export type End =
   | { readonly type: 'failover'; readonly limitNs: number }
   | Reaction
   | Takeover;
+
+/**
+ * Keeps a fault active beyond `forNs` until the nodes that it spares have taken over, because the declared failover may be too
+ * short. Once a system has failed to do so, the later faults of its run are not prolonged.
+ */
+export interface Prolongation {
+  /** The longest wait for the takeover. */
+  readonly limitNs: number;
+  /** If set, the fault lasts half as long again as the takeover took, so that the old leader falls behind. */
+  readonly outlasts?: true;
+}
 
 /**
  * The fault is healed `offsetNs` after the system has reacted to it, or after `unnoticedNs` if it causes no outage. A
@@ -174,6 +185,7 @@ export interface Takeover {
   readonly maxNs?: number;
   /** If set, the nodes have only this long after their takeover to acknowledge the remaining updates. */
   readonly updatesNs?: number;
+  readonly prolongation?: Prolongation;
 }
 
 export type Activity =

@@ -7,3 +7,6 @@ export const ASSUMED_FAILOVER_MS = {
   /** A cluster of services, in Compose or Kubernetes, is treated as if it had stated this time. */
   services: 3000,
 } as const;
+
+/** A prolonged fault waits at most this long for a takeover. That is less than the outage that a run tolerates. */
+export const MAX_TAKEOVER_NS = 20e9;

@@ -20,6 +20,7 @@ import {
 import { aimAtGroups } from '../groups.ts';
 import { type FaultKind, KINDS } from '../kinds.ts';
 import type { FaultChoice } from '../nemesis.ts';
+import { MAX_TAKEOVER_NS } from './assumed-failover.ts';
 import {
   alternateDamage,
   DAMAGE_IN_OUTAGE,
@@ -356,6 +357,7 @@ function layOut(
         forNs,
         due,
         ...(isLimited && !isRequired && !isTimed && { deadlineNs }),
+        ...(isRequired && prolongStall(fault, fit(MAX_TAKEOVER_NS, FAULT_SHARE), options)),
       };
       atNs += forNs;
       if (isTimed) {
@@ -389,6 +391,18 @@ function spareLastCopy(
   const last = earlier.findLast(({ kind, shape }) => KINDS[kind].costs(shape) !== 'nothing');
   const endNs = last === undefined ? handoversEndNs : last.atNs + last.forNs;
   return endNs === 0 ? 0 : Math.max(0, endNs + REJOIN_NS - atNs);
+}
+
+/** Makes a pause or a partition that must outlast the failover wait for the real one, if other nodes can take over. */
+function prolongStall(
+  { kind, shape }: Fault,
+  limitNs: number,
+  { outlastNs, external, nodes, services, fixedLeader, isTimed }: EpisodeOptions,
+): Pick<Fault, 'end'> | undefined {
+  const canFailOver = nodes.length >= 3 && services === undefined && !fixedLeader;
+  const isStall = KINDS[kind].leaderOutage === 'stall' && ['one', 'leader'].includes(shape);
+  if (outlastNs === 0 || !external || isTimed || !canFailOver || !isStall) return undefined;
+  return { end: { type: 'duration', prolongation: { limitNs, outlasts: true } } };
 }
 
 /** Sets the timeout of the fault's trigger, which is a busy system by default. */

@@ -19,6 +19,7 @@ import {
 import { type Due, ON_SCHEDULE, type Takeover } from '../timing.ts';
 import { withSequence } from '../timing-access.ts';
 import type { FaultKind } from '../kinds.ts';
+import { MAX_TAKEOVER_NS } from './assumed-failover.ts';
 import { type CompanionOptions, Companions } from './handover-companions.ts';
 import { listChanges } from './handover-members.ts';
 import {
@@ -44,6 +45,8 @@ export interface HandoverOptions extends CompanionOptions {
   readonly failoverNs: number;
   /** The time that one stall must last, so that the system's leases and timeouts expire. */
   readonly outlastNs: number;
+  /** Whether the first handovers wait for the real takeover, even if that exceeds their limit. */
+  readonly isProlonged?: boolean;
   readonly awaitsRead: boolean;
   readonly delaysLinks: boolean;
   /** Whether the quorum follows the membership, so that a majority would lose it in the next handover. */
@@ -248,7 +251,15 @@ function drawHandovers(
     // A complete handover makes up for the brief ones after it, so that a fast system does not run out of handovers.
     const briefs = specs.slice(i + 1, i + ROUND_HANDOVERS).findIndex((next) => !isBrief(next));
     const leastNs = Math.max(minNs, (1 + briefs) * stepNs, i === longIndex ? longNs : 0);
-    const end = describeTakeover(random, spec, leastNs, options);
+    // The ring reaches the leader only if the handovers before the long one have had their takeovers too.
+    const prolongation = {
+      limitNs: Math.min(MAX_TAKEOVER_NS, shareNs),
+      ...(i === longIndex && { outlasts: true as const }),
+    };
+    const end = {
+      ...describeTakeover(random, spec, leastNs, options),
+      ...(options.isProlonged && i <= longIndex && { prolongation }),
+    };
     const quorumNs = options.dynamicQuorum ? planSettleNs(failoverNs) : undefined;
     // After membership changes, it suffices that the original members are restored.
     const timeoutNs = hasChangedMembers(specs[i - 1]) && !hasChangedMembers(spec) ? 0 : quorumNs;
@@ -278,7 +289,11 @@ function drawHandovers(
       ...listChanges(spec, sides[i] as Sides, replicas),
     ].map((fault): Fault => {
       const due: Due = { type: 'with', sequence: HANDOVER_SEQUENCE };
-      return { ...ON_SCHEDULE, forNs, ...fault, ...timing, atNs: timing.atNs + fault.atNs, due };
+      // A pause ends with its handover, however long that is prolonged.
+      const lasts = fault.kind === 'pause' &&
+        end.prolongation && { end: { type: 'duration', prolongation } as const };
+      const atNs = timing.atNs + fault.atNs;
+      return { ...ON_SCHEDULE, forNs, ...fault, ...lasts, ...timing, atNs, due };
     });
     const handover: Fault = {
       ...partition,

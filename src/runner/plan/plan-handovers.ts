@@ -24,6 +24,7 @@ import {
   type FaultPlanning,
   findMode,
   findDataLocation,
+  findModeTarget,
   hasDynamicQuorum,
   isLeaderOnly,
   keepsPlannedTimes,
@@ -89,6 +90,7 @@ export function planHandovers(
     outlastNs: hasLeases
       ? (planFailover(request, context) ?? ASSUMED_FAILOVER_MS.thirdParty) * 1e6
       : 0,
+    isProlonged: hasLeases && findModeTarget(request.mode, context).fixedLeader !== true,
     data,
     dynamicQuorum,
     awaitsRead: hasReads(request, context),

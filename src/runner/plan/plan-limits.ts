@@ -8,6 +8,7 @@ import {
   scheduleEndNs,
 } from '../../nemesis/fault.ts';
 import {
+  findProlongation,
   findRecoveryNs,
   findWait,
   isInEpisode,
@@ -106,6 +107,9 @@ export function planTimeLimit(
 
 function findLongestWaitNs(fault: Fault): number {
   if (fault.end.type === 'failover') return fault.end.limitNs;
-  if (!isInEpisode(fault)) return 0;
-  return (findRecoveryNs(fault) ?? 0) + (findWait(fault, 'recovered')?.timeoutNs ?? 0);
+  const prolongedNs = findProlongation(fault)?.limitNs ?? 0;
+  if (!isInEpisode(fault)) return prolongedNs;
+  return (
+    prolongedNs + (findRecoveryNs(fault) ?? 0) + (findWait(fault, 'recovered')?.timeoutNs ?? 0)
+  );
 }

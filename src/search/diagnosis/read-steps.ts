@@ -3,7 +3,13 @@ import { given } from '../../base/given.ts';
 import type { NemesisEvent } from '../../history/event.ts';
 import type { Fault, FaultKind, FaultReport } from '../../nemesis/fault.ts';
 import type { Waits } from '../../nemesis/timing.ts';
-import { findWait, isHandover, isInEpisode, listPrincipals } from '../../nemesis/timing-access.ts';
+import {
+  findProlongation,
+  findWait,
+  isHandover,
+  isInEpisode,
+  listPrincipals,
+} from '../../nemesis/timing-access.ts';
 import type { FaultSummary } from '../../nemesis/fault-summary.ts';
 import { migrateFault } from '../../runner/run/results/migrate-fault.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
@@ -57,6 +63,7 @@ function toStep(
   // The end of the run may have cut the fault short.
   const hasFixedLength = planned?.end.type !== 'reaction' && planned?.end.type !== 'failover';
   const plannedNs = hasFixedLength || !stop ? planned?.forNs : undefined;
+  const prolongedNs = planned && findProlongation(planned) ? endNs - start.time : 0;
   const target = nodes[0] ?? links[0]?.[0];
   const hasRoles = (plan.services?.groups.length ?? 0) > 1;
   const recorded = migrateFault({
@@ -65,7 +72,7 @@ function toStep(
     shape: nodes.length === 1 && SMALL_GROUPS.has(shape) ? 'one' : shape,
     nodes: target === undefined && kind !== 'custom' ? 'leader' : nodes,
     atNs: start.time,
-    forNs: Math.max(1e6, plannedNs ?? endNs - start.time),
+    forNs: Math.max(1e6, plannedNs ?? endNs - start.time, prolongedNs),
   });
   return {
     ...recorded,

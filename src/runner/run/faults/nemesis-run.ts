@@ -173,6 +173,7 @@ export class NemesisRun {
       nowNs: () => this.#now(),
       at: (ns, fn) => this.#at(ns, fn),
       isStopped: () => this.#stopped,
+      isLoadOver: () => this.#isLoadOver,
       mustPostpone: (entry) => this.#mustPostpone(entry) || this.#gate.blocks(entry),
     };
     const arm = (entry: FaultState, dueNs: number): void =>

@@ -55,6 +55,7 @@ export interface ConditionContext {
   /** Sets a timer, which is cancelled when the faults stop. */
   at(ns: number, fn: () => void): void;
   isStopped(): boolean;
+  isLoadOver(): boolean;
   /** Returns whether the executor would postpone a fault that started now. */
   mustPostpone(entry: FaultState): boolean;
 }

@@ -1,16 +1,17 @@
 /** The conditions that decide when a fault is healed. The first one that is met applies. */
 import type { Takeover } from '../../../../nemesis/timing.ts';
-import { findSequence, findWait } from '../../../../nemesis/timing-access.ts';
+import { findSequence, findWait, isCompanion } from '../../../../nemesis/timing-access.ts';
 import type { EndCause } from '../fault-record.ts';
 import { type FaultState, isCrashed } from '../fault-state.ts';
 import { awaitRestart, type RestartWait } from './await-restart.ts';
 import type { Condition, ConditionContext, Heal } from './condition.ts';
 import type { Reactions } from './reactions.ts';
-import { whenFailedOver, whenTakenOver } from './takeover.ts';
+import { awaitProlongation, whenFailedOver, whenTakenOver } from './takeover.ts';
 
 /** A handover continues for this long after a crash, so that the last messages of the node arrive. */
 const IN_FLIGHT_NS = 40e6;
 const ENCLOSED_POLL_NS = 10e6;
+const FIRST_UPDATE: Takeover = { type: 'takeover', updates: 1, minNs: 0, holdNs: 0 };
 
 /** `handOver` starts the next handover before it heals this one, or the one that the fault accompanies. */
 export function createEndConditions(
@@ -25,10 +26,15 @@ export function createEndConditions(
     arm: (startNs) => (entry.cutShort ? heal(entry.cutShort) : arm(startNs)),
   });
   const whenElapsed = (cause: EndCause): Condition =>
-    unlessCutShort((startNs) => run.at(findEndNs(entry, startNs), () => heal(cause)));
+    unlessCutShort((startNs) =>
+      run.at(findEndNs(entry, startNs), () => awaitProlongation(entry, run, () => heal(cause))),
+    );
   switch (end.type) {
     case 'duration':
-      return [whenElapsed('duration')];
+      // The condition for a takeover only measures it here.
+      return end.prolongation && !isCompanion(entry.fault)
+        ? [whenElapsed('duration'), whenTakenOver(FIRST_UPDATE, entry, run, () => {})]
+        : [whenElapsed('duration')];
     case 'outage':
       // The wait for an idle application and a slow shutdown must not shorten an outage.
       return [unlessCutShort(() => run.at(run.nowNs() + forNs, elapse))];
