@@ -291,17 +291,27 @@ function findEndOfRequired(episodes: readonly (readonly Action[])[]): number {
   return 1 + episodes.findLastIndex((each) => each.some((one) => one.isRequired));
 }
 
-/** The added episodes come late, because a damaged node may stop serving. */
+/**
+ * The added episodes come late, because a damaged node may stop serving. If the user has named the damage, they recur until
+ * the time limit, so that each kind of file gets its turn.
+ */
 function addDamage(
   random: Random,
   episodes: Action[][],
-  { isLimited }: EpisodePlan,
+  { isLimited, choices }: EpisodePlan,
   options: EpisodeOptions,
 ): Action[][] {
-  const added = drawDamageEpisodes(random, options).map((action) => [action]);
-  const afterRequired = findEndOfRequired(episodes);
-  const index = isLimited ? Math.max(afterRequired, Math.ceil(episodes.length / 3)) : Infinity;
-  return alternateDamage(episodes, options).toSpliced(index, 0, ...added);
+  const draw = (source: Random): Action[][] =>
+    drawDamageEpisodes(source, options).map((action) => [action]);
+  const all = alternateDamage(episodes, options);
+  const afterRequired = findEndOfRequired(all);
+  const isNamed = choices.some(({ kind }) => kind === 'corrupt');
+  if (isLimited && isNamed && options.damage?.isSimulated === false)
+    return all.flatMap((episode, i) =>
+      i >= afterRequired && i % 2 === 1 ? [episode, ...draw(random.split(`${i}`))] : [episode],
+    );
+  const index = isLimited ? Math.max(afterRequired, Math.ceil(all.length / 3)) : Infinity;
+  return all.toSpliced(index, 0, ...draw(random));
 }
 
 /** Gives the actions of one sequence their times, their waits and their companions. */
