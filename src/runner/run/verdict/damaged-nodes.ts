@@ -78,12 +78,12 @@ export function excuseDamagedNodes(run: RunRecord): RunRecord {
   };
 }
 
-/** Excuses the anomalies that followed file damage, for a system that does not promise to detect it. */
+/** Excuses the anomalies that followed file damage, for a system that does not promise to survive it. */
 export function beyondPromise(facts: RunFacts): Doubt | undefined {
   const [first] = damagingFaults(facts.faults);
   if (first === undefined || !facts.trustsFiles) return undefined;
   const cause = `files of ${damagedNodes(facts.faults).join(' and ')} were damaged`;
-  return excuseAnomalies(facts, first, cause, 'guarantee to detect corruption');
+  return excuseAnomalies(facts, first, cause, 'guarantee to survive this damage');
 }
 
 /** Excuses the anomalies that followed a fault. `cause` continues "After", and `promise` continues "The system does not". */
