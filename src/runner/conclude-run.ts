@@ -24,6 +24,7 @@ import { listFaultsUnderLoad } from './run/run-record.ts';
 import { distortsWaits } from '../nemesis/kinds/clock.ts';
 import { checkNodeLogs } from '../checkers/analyze/node-logs.ts';
 import { formatRepeatCommand } from './plan/plan-request.ts';
+import { listWorkloadEvents } from './clients/send.ts';
 import { findDamage, mayExhaustSpace } from './run/verdict/payload-verdict.ts';
 import { nameDiskOperations } from './run/verdict/name-disk-operations.ts';
 import { readSamples } from './run/results/read-samples.ts';
@@ -102,7 +103,7 @@ export async function concludeRun(
   // A stored plan has no request, and a suite paces its own commands.
   const isRequested = options.plan === undefined && plan.suite?.mode !== 'commands';
   const shortfalls = isRequested
-    ? listShortfalls(run.setup.request, runRecord, history.events)
+    ? listShortfalls(run.setup.request, runRecord, listWorkloadEvents(history.events))
     : [];
   const outage = runRecord.longOutage && describeOutage(runRecord.longOutage);
   // Another finding may decide the verdict, and the summary must name the outage even then.
@@ -171,7 +172,11 @@ function decideVerdict(
     mustServe: mustServe(plan),
     ...fromLogs,
     services: plan.services,
-    outage: findLongOutage(plan, history.events, listFaultsUnderLoad(runRecord)),
+    outage: findLongOutage(
+      plan,
+      listWorkloadEvents(history.events),
+      listFaultsUnderLoad(runRecord),
+    ),
     outlastMs: plan.outlastMs,
     // With one operation per key, the user relies on the faults alone.
     needsContention:
@@ -190,7 +195,7 @@ function decideVerdict(
       plan.expect === undefined &&
       !ignoresFailedSyncs(runRecord.faults, plan.nodes, history.events, context.workload),
     distortsWaits: distortsWaits(context.subject.target),
-    damagedValue: plan.workload.payloads && findDamage(history),
+    damagedValue: plan.workload.payloads || runRecord.bulkBytes ? findDamage(history) : undefined,
   });
   const amended = extensions.reduce(
     (inner, each) => each.amendVerdict?.(inner, history) ?? inner,

@@ -1,9 +1,8 @@
-/**
- * Sends single operations that are not part of the history, namely the client check before a run and the final write.
- */
+/** Sends single operations that are not part of the workload, such as the client check before a run and the final write. */
 import type { NodeName, Op, Outcome } from '../../base/operation.ts';
 import { NOT_CONNECTED } from '../../base/outcomes.ts';
 import type { System } from '../../cluster/system.ts';
+import type { HistoryEvent } from '../../history/event.ts';
 
 export type Sender = Pick<System, 'nowNs' | 'at' | 'session'>;
 
@@ -16,6 +15,16 @@ export const RESERVED_KEYS = {
   finalWrite: FIRST_FRESH_KEY + 1_000_000,
   markers: FIRST_FRESH_KEY + 2_000_000,
 } as const;
+
+export function isLargeValueKey(key: HistoryEvent['key']): boolean {
+  const { largeValues, finalWrite } = RESERVED_KEYS;
+  return typeof key === 'number' && key >= largeValues && key < finalWrite;
+}
+
+/** Leaves out the large values of episodes, which are checked but show nothing about the workload's progress. */
+export function listWorkloadEvents(events: readonly HistoryEvent[]): HistoryEvent[] {
+  return events.filter(({ key }) => !isLargeValueKey(key));
+}
 
 /** How long a session may retry its login. The first attempt always gets its whole time. */
 const RETRY_LOGIN_NS = 2e9;

@@ -29,11 +29,12 @@ export function listPayloads(value: Value): string[] {
 
 export class PayloadCodec {
   readonly #seed: number;
-  readonly #sizes: PayloadSizes;
+  readonly #sizes: PayloadSizes | ((id: number) => number);
   /** The strings that were sent unchanged, which are not damaged if they come back. */
   readonly #verbatim = new Set<string>();
 
-  constructor(seed: number, sizes: PayloadSizes) {
+  /** `sizes` may also be a function that returns the size of an integer's payload. */
+  constructor(seed: number, sizes: PayloadSizes | ((id: number) => number)) {
     this.#seed = seed;
     this.#sizes = sizes;
   }
@@ -69,6 +70,7 @@ export class PayloadCodec {
   }
 
   #measure(id: number): number {
+    if (typeof this.#sizes === 'function') return this.#sizes(id);
     const { bytes, mixed } = this.#sizes;
     return mixed ? drawSize(random(this.#label(id)), bytes) : bytes;
   }

@@ -16,6 +16,8 @@ export interface PayloadMeter {
   hasRead: boolean;
 }
 
+type FindCodec = (key: number) => PayloadCodec | undefined;
+
 export function withPayloads(
   target: Target,
   seed: number,
@@ -24,25 +26,34 @@ export function withPayloads(
 ): Target {
   if (sizes === undefined) return target;
   const codec = new PayloadCodec(seed, sizes);
+  return withCodecs(target, () => codec, meter);
+}
+
+/** The values of a key for which `findCodec` returns undefined pass unchanged. */
+export function withCodecs(target: Target, findCodec: FindCodec, meter?: PayloadMeter): Target {
   const peek = target.peek?.bind(target);
   const wrapped: Target = {
     ...target,
-    connect: async (node, signal) => wrapClient(await target.connect(node, signal), codec, meter),
+    connect: async (node, signal) =>
+      wrapClient(await target.connect(node, signal), findCodec, meter),
     ...(peek && {
       async peek(node, key, signal) {
         const copy = await peek(node, key, signal);
-        return { ...copy, value: codec.decode(copy.value) };
+        const codec = findCodec(key);
+        return codec === undefined ? copy : { ...copy, value: codec.decode(copy.value) };
       },
     }),
   };
   return withSpec(wrapped, getSpec(target), getSecret(target));
 }
 
-function wrapClient(client: Client, codec: PayloadCodec, meter: PayloadMeter | undefined): Client {
+function wrapClient(client: Client, findCodec: FindCodec, meter: PayloadMeter | undefined): Client {
   return {
     ...(client.closed !== undefined && { closed: client.closed }),
     close: () => client.close(),
     async invoke(op, signal) {
+      const codec = findCodec(op.key);
+      if (codec === undefined) return client.invoke(op, signal);
       const value = WRITES.includes(op.f) ? encodeValues(op, codec, meter?.budget) : op.value;
       try {
         const response = await client.invoke({ ...op, value }, signal);

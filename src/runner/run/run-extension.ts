@@ -96,8 +96,8 @@ export interface OwnLoad {
 export interface RunControls {
   readonly plan: Plan;
   readonly system: System;
-  readonly recorder: Pick<Recorder, 'observe' | 'final' | 'history'>;
-  readonly keys: Pick<KeyPool, 'retire' | 'takeFresh'>;
+  readonly recorder: Pick<Recorder, 'invoke' | 'complete' | 'observe' | 'final' | 'history'>;
+  readonly keys: Pick<KeyPool, 'retire' | 'takeFresh' | 'recordInvocation'>;
   readonly load: Pick<ClientPool, 'pause' | 'startSurge' | 'stopSurge'>;
   /** The template of the workload's writes, once it has written anything, and its write-once keys. */
   readonly writes: {

@@ -7,6 +7,7 @@ import type { System, SystemEvent } from '../../cluster/system.ts';
 import type { HistoryEvent } from '../../history/event.ts';
 import type { Recorder } from '../../history/recorder.ts';
 import { KINDS } from '../../nemesis/kinds.ts';
+import { listWorkloadEvents } from '../clients/send.ts';
 import { injectWithSurge } from '../clients/surge.ts';
 import type { Access } from '../clients/updates.ts';
 import type { Workload } from '../clients/workload.ts';
@@ -271,6 +272,7 @@ export class Runner {
     const { notRecovered, notServed, finalWrite } = this.#finalPhases;
     const faults = this.#nemesis.records.map((each) => this.#monitor.leader.refuteTakeover(each));
     const manualFaults = this.#manualFaults.records;
+    const events = listWorkloadEvents(recorder.history.events);
     const record: RunRecord = {
       ...this.#monitor.stop(),
       ...this.#extensions.reduce((all, each) => ({ ...all, ...each.totals }), {}),
@@ -279,15 +281,12 @@ export class Runner {
         ...this.#work.measureShortfall(),
         delayMs: this.#service.measureDelayMs(faults),
       },
-      longOutage: this.#service.findLongOutage(recorder.history.events, [
-        ...faults,
-        ...manualFaults,
-      ]),
+      longOutage: this.#service.findLongOutage(events, [...faults, ...manualFaults]),
       manualFaults,
       tour: this.#finalPartitions?.record,
       diskSteps: this.#nemesis.diskSteps,
       tally,
-      ...(own === undefined && { updates: countUpdates(recorder.history.events, workload) }),
+      ...(own === undefined && { updates: countUpdates(events, workload) }),
       failedUpdates: this.#load.failedUpdates,
       notRecovered,
       notServed,

@@ -3,6 +3,7 @@ import { getSignature } from '../../checkers/signature.ts';
 import type { Verdict } from '../../checkers/verdict.ts';
 import type { History, HistoryEvent } from '../../history/event.ts';
 import { hasDiskTriggers } from '../../nemesis/fault.ts';
+import { listWorkloadEvents } from '../../runner/clients/send.ts';
 import type { FuzzResult } from '../../runner/fuzz-types.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { makeExplicit, type PlanSize, sizeOf } from './explicit-plan.ts';
@@ -81,5 +82,7 @@ export function explainNoProgress({
 }
 
 export function listSuccesses({ events }: History): HistoryEvent[] {
-  return events.filter(({ type, error }) => type === 'ok' || error === 'mismatch');
+  return listWorkloadEvents(events).filter(
+    ({ type, error }) => type === 'ok' || error === 'mismatch',
+  );
 }

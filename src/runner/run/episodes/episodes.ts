@@ -28,7 +28,7 @@ export interface EpisodeResults {
   readonly removedLeader?: boolean;
   /** The episodes in which a node fell behind, and a second event followed its return. */
   readonly catchUps?: number;
-  /** The bytes of large values that were acknowledged during the episodes. They are not part of the history. */
+  /** The bytes of large values that were acknowledged during the episodes. */
   readonly bulkBytes?: number;
 }
 

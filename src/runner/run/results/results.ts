@@ -36,6 +36,7 @@ import {
   type VerdictDocument,
   verdictPart,
 } from '../../../checkers/analyze/verdict-document.ts';
+import { listWorkloadEvents } from '../../clients/send.ts';
 import { createClassifier } from '../../clients/updates.ts';
 import type { Workload } from '../../clients/workload.ts';
 import { type UpdateStall, findRefusals, findUpdateStall } from '../outages/long-outage.ts';
@@ -236,7 +237,8 @@ export interface ResultParts {
 }
 
 export function makeResults(parts: ResultParts): Results {
-  const { plan, verdict, runRecord, events, directory, shortfalls = [] } = parts;
+  const { plan, verdict, runRecord, directory, shortfalls = [] } = parts;
+  const events = listWorkloadEvents(parts.events);
   const excusedExits = groupExits(runRecord.excusedExits);
   const lostHosts = listLostHosts(runRecord.excusedExits ?? []);
   const lostNodes = lostHosts.flatMap(({ nodes }) => nodes);
@@ -256,7 +258,7 @@ export function makeResults(parts: ResultParts): Results {
   const classify = createClassifier(parts.workload, events);
   return {
     ...verdictPart(verdict),
-    evidence: verdict.valid === false ? evidenceOf(verdict.anomalies, events) : [],
+    evidence: verdict.valid === false ? evidenceOf(verdict.anomalies, parts.events) : [],
     ...given({ caveat: findCaveat(plan, verdict.valid === false ? verdict.anomalies : []) }),
     ...given({ noFailover: plan.noFailover }),
     seed: plan.seed,
