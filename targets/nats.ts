@@ -40,6 +40,7 @@ function nats(mode: string): Target {
     modes: [...MODES, SYNC_MODE],
     inMode: nats,
     usualNodes: 3,
+    restartMs: 2_000,
     ports: ['route'],
     dataFiles: ['jetstream/*/streams/*/msgs/*.blk'],
     monotonicJumps: true,

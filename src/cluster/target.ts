@@ -132,6 +132,8 @@ export interface Target<V = Value> {
   readonly ports?: readonly string[];
   /** The time in milliseconds that the system needs to replace a leader. Faults are made to last longer than this. */
   readonly failoverMs?: number;
+  /** The time in milliseconds until a killed node serves again, if it exceeds a second. It only enters the announced duration. */
+  readonly restartMs?: number;
   /** Returns `failoverMs` for the started services of a Compose project, if their settings show it. */
   detectFailoverMs?(nodes: readonly NodeInfo[], signal: AbortSignal): Promise<number | undefined>;
   /**

@@ -1,4 +1,5 @@
 import { expect, test, vi } from 'vitest';
+import type { FaultRecord } from '../../runner/run/faults/fault-record.ts';
 import { Tally } from '../../runner/run/load/tally.ts';
 import { formatOnlineCheck, plainView, progressLine, violationText } from './plain-view.ts';
 import { headline } from './headline.ts';
@@ -21,6 +22,15 @@ test('operations are counted towards a total only if the run ends there', () => 
   const timed = { ...PLAN, faults, timeLimitMs: 3000 };
   expect(progressLine(timed, progress())).toContain('600 invoked');
   expect(headline(timed)).toMatch(/5 clients, about 3 s$/);
+});
+
+test('the announced duration includes the restarts that the target has declared', () => {
+  const [{ fault }] = progress().faults as [FaultRecord];
+  const faults = [{ ...fault, kind: 'kill', shape: 'one', atNs: 9e9, forNs: 1e9 } as const];
+  const plan = { ...PLAN, faults, timeLimitMs: 300_000 };
+  expect(headline(plan)).toMatch(/about 10 s$/);
+  expect(headline({ ...plan, restartMs: 5000 })).toMatch(/about 20 s$/);
+  expect(headline({ ...plan, restartMs: 5000, temporaryKnobs: ['-x'] })).toMatch(/about 30 s$/);
 });
 
 test('a suite without commands shows no counts of operations', () => {

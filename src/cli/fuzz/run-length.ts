@@ -1,10 +1,15 @@
 /** Estimates how long a run takes, and how much of it is over. */
 import { msLeft } from '../../base/time-left.ts';
+import { killsNodes } from '../../nemesis/constraints.ts';
 import { expectEndNs, findEpisodesNs, hasHandovers, scheduleEndNs } from '../../nemesis/fault.ts';
+import { isHandover, isInEpisode } from '../../nemesis/timing-access.ts';
 import type { Plan } from '../../runner/plan/plan.ts';
 import { DEFAULT_LIMIT_MS, UNLIMITED_OPS } from '../../runner/plan/plan-limits.ts';
 import { expectEpisodesNs } from '../../runner/run/episodes/episodes.ts';
 import type { Progress } from '../../runner/run/run-record.ts';
+
+/** A run with server settings first restarts its nodes without them, and then with them again. */
+const TRIAL_RESTARTS = 2;
 
 /** Returns whether the run continues until it has sent `plan.ops` operations. Otherwise that number only paces the load. */
 export function hasOpsTarget(plan: Plan): boolean {
@@ -22,10 +27,21 @@ export function expectDurationMs(plan: Plan): number | undefined {
   const faultsNs = coverage
     ? expectEndNs(faults, coverage) + expectEpisodesNs(faults)
     : Math.max(scheduleEndNs(faults), (findEpisodesNs(faults) ?? 0) + expectEpisodesNs(faults));
+  const faultsMs = faultsNs / 1e6 + expectRestartsMs(plan);
   const { pacing } = clients;
   const isPaced = typeof pacing === 'object' && hasOpsTarget(plan);
   const loadMs = isPaced ? (1000 * ops) / pacing.opsPerSecond : 0;
-  return Math.min(timeLimitMs, Math.max(faultsNs / 1e6, loadMs)) || undefined;
+  return Math.min(timeLimitMs, Math.max(faultsMs, loadMs)) || undefined;
+}
+
+/** The next fault waits for a restart, and so does the first operation. The spare faults are left out. */
+function expectRestartsMs({ faults, coverage, temporaryKnobs, restartMs = 0 }: Plan): number {
+  const spareNs = coverage && faults.filter(isHandover)[coverage.handovers]?.atNs;
+  const kills = faults.filter(
+    (fault) => killsNodes(fault) && (isInEpisode(fault) || fault.atNs < (spareNs ?? Infinity)),
+  );
+  const starts = temporaryKnobs === undefined ? 1 : 1 + TRIAL_RESTARTS;
+  return kills.length === 0 ? 0 : (starts + kills.length) * restartMs;
 }
 
 /**

@@ -189,6 +189,8 @@ export interface Plan {
   readonly outageLimitMs?: number;
   /** The time that these limits exclude after each period in which hermes withholds a majority. */
   readonly failoverMs?: number;
+  /** The time that the target has declared for a restart. */
+  readonly restartMs?: number;
   /** The timeouts and leases of a third-party system are assumed to last this long, so a fault should outlast it. */
   readonly outlastMs?: number;
   /** The requested faults, in the syntax of `--nemesis`. */

@@ -66,6 +66,7 @@ export const TARGET_MEMBERS: Members<Target> = {
   detectFailoverMs: 'function?',
   ports: 'strings?',
   failoverMs: 'number?',
+  restartMs: 'number?',
   settled: 'function?',
   listObjects: 'function?',
   peek: 'function?',
