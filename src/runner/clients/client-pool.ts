@@ -207,7 +207,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
   /** Invokes one operation on the next idle client, whatever the pacing. Returns false if the load has none to offer. */
   probe(): boolean {
     const { keys, operations } = this.#options;
-    if (this.#done || this.#isSpent || operations !== undefined) return false;
+    if (this.#done || this.isSpent || operations !== undefined) return false;
     const first = this.#probes++ % this.count;
     const isIdle = (worker: Worker): boolean => worker.idle;
     const worker = this.workers.slice(first).find(isIdle) ?? this.workers.find(isIdle);
@@ -263,7 +263,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
   }
 
   next(worker: Worker): Op | 'wait' | 'done' {
-    if (this.#isSpent) return 'done';
+    if (this.isSpent) return 'done';
     if (this.#remaining <= 0) {
       worker.due = 0;
       return 'wait';
@@ -315,7 +315,8 @@ export class ClientPool<S = unknown> implements WorkerPool {
     this.#checkDone();
   }
 
-  get #isSpent(): boolean {
+  /** Whether the pool will invoke no further operation. */
+  get isSpent(): boolean {
     return this.#stopped || (this.#remaining <= 0 && !this.#isSustained);
   }
 
@@ -459,7 +460,7 @@ export class ClientPool<S = unknown> implements WorkerPool {
   }
 
   #checkDone(): void {
-    const finished = this.#isSpent || this.workers.every((worker) => worker.ended);
+    const finished = this.isSpent || this.workers.every((worker) => worker.ended);
     if (!finished || this.#inFlight > 0 || this.#done) return;
     this.#done = true;
     this.#options.onDone();

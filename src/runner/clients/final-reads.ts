@@ -20,6 +20,8 @@ export interface FinalReadsOptions {
   readonly hasMore?: ((value: Value) => boolean) | undefined;
   /** The number of repetitions after which a node gives up, because a queue may redeliver an element forever. */
   readonly maxRepeats?: number;
+  /** The number of sessions on each node that may share the operations, if those are independent. The default is 1. */
+  readonly sessionsPerNode?: number;
   /** The first unused process id. */
   readonly firstProcess: number;
   readonly timeoutNs: number;
@@ -34,7 +36,13 @@ export interface FailedRead {
   readonly error: string;
 }
 
-/** The progress that all nodes share. */
+/** The operations of one session on each node. */
+interface Share extends FinalReadsOptions {
+  /** The number of sessions of all shares. Each adds it to its process id after an indeterminate outcome. */
+  readonly processes: number;
+}
+
+/** The progress that all nodes have made on a share. */
 interface Served {
   /** The number of operations that some node has completed. */
   count: number;
@@ -44,26 +52,34 @@ interface Served {
 
 const RETRY_DELAY_NS = 50e6;
 const WAIT_FOR_SESSION_NS = 100e6;
+/** Fewer operations do not make up for the login of another session. */
+const MIN_OPS_PER_SESSION = 20;
 
 /**
- * Runs the operations on all nodes concurrently, and sequentially on each node. Calls `done` with the operations that
+ * Runs the operations on all nodes concurrently, and sequentially in each session. Calls `done` with the operations that
  * did not succeed.
  */
 export function runFinalReads(
   options: FinalReadsOptions,
   done: (failedReads: readonly FailedRead[]) => void,
 ): void {
+  const { system, nodes, ops, firstProcess, sessionsPerNode = 1 } = options;
+  const shares = Math.min(sessionsPerNode, Math.floor(ops.length / MIN_OPS_PER_SESSION)) || 1;
+  const processes = shares * nodes.length;
   const failedReads: FailedRead[] = [];
-  const served: Served = { count: 0, lastNs: options.system.nowNs() };
-  let running = options.nodes.length;
+  let running = processes;
   if (running === 0) return done([]);
-  options.nodes.forEach((node, i) => {
-    new NodeReads(options, node, options.firstProcess + i, served, (failures) => {
-      failedReads.push(...failures);
-      running -= 1;
-      if (running === 0) done(failedReads);
-    }).start();
-  });
+  const onDone = (failures: readonly FailedRead[]): void => {
+    failedReads.push(...failures);
+    running -= 1;
+    if (running === 0) done(failedReads);
+  };
+  for (let i = 0; i < shares; i++) {
+    const share = { ...options, processes, ops: ops.filter((_, index) => index % shares === i) };
+    const served: Served = { count: 0, lastNs: system.nowNs() };
+    for (const [n, node] of nodes.entries())
+      new NodeReads(share, node, firstProcess + i * nodes.length + n, served, onDone).start();
+  }
 }
 
 export function findLastProcess({ events }: History): number {
@@ -71,7 +87,7 @@ export function findLastProcess({ events }: History): number {
 }
 
 class NodeReads {
-  readonly #options: FinalReadsOptions;
+  readonly #options: Share;
   readonly #node: NodeName;
   readonly #session: Session;
   readonly #served: Served;
@@ -85,7 +101,7 @@ class NodeReads {
   #waiting = false;
 
   constructor(
-    options: FinalReadsOptions,
+    options: Share,
     node: NodeName,
     process: number,
     served: Served,
@@ -133,7 +149,7 @@ class NodeReads {
   }
 
   #handleOutcome(outcome: Outcome): void {
-    if (outcome.type === 'info') this.#process += this.#options.nodes.length;
+    if (outcome.type === 'info') this.#process += this.#options.processes;
     if (outcome.type === 'ok' || (outcome.type === 'fail' && outcome.observed !== undefined)) {
       const { system, timeoutNs, hasMore } = this.#options;
       const repeats = outcome.type === 'ok' && hasMore?.(outcome.value) === true;

@@ -357,3 +357,44 @@ test.each([
     expect(record.durationNs < 60e9 ? 'before' : 'at').toBe(when);
   },
 );
+
+describe('operations whose requests a fault has lost', () => {
+  const TIMEOUT_MS = 9000;
+  const [pause] = withFaults('pause').faults as [Fault];
+  const plan = planOf({
+    faults: [pause],
+    clients: { count: 5, timeoutMs: TIMEOUT_MS, pacing: { opsPerSecond: 200 } },
+  });
+  const countIncomplete = async (limits: Partial<Plan>): Promise<number> => {
+    const system = new MapSystem({ seed: 1, nodes: 3, timeoutMs: TIMEOUT_MS });
+    const { record, history } = await runPlan({ ...plan, ...limits }, system);
+    expect(record.notServed).toEqual([]);
+    return history.events.reduce((sum, { type }) => sum + (type === 'invoke' ? 1 : -1), 0);
+  };
+
+  test.each([{ ops: 200 }, { ops: 10_000, timeLimitMs: 2000 }])(
+    'do not delay the final phases until their timeout, with %o',
+    async (limits) => expect(await countIncomplete(limits)).toBe(2),
+  );
+
+  test('are awaited with --max-outage', async () => {
+    expect(await countIncomplete({ ops: 200, maxOutageMs: 5000 })).toBe(0);
+  });
+});
+
+test('several sessions on each node share the final reads of many keys', async () => {
+  const { workload } = planOf();
+  const plan = planOf({
+    workload: { ...workload, opsPerKey: 4 },
+    clients: { count: 9, timeoutMs: 1500, pacing: 'max' },
+  });
+  const { history } = await runPlan(plan, new MapSystem({ seed: 1, nodes: 3 }));
+  const invocations = history.events.filter(({ type }) => type === 'invoke');
+  const keys = new Set(invocations.slice(0, plan.ops).map(({ key }) => key));
+  const reads = invocations.slice(plan.ops);
+  expect(new Set(reads.map(({ process }) => process)).size).toBe(9);
+  for (const events of [reads, history.final ?? []]) {
+    expect(events).toHaveLength(3 * keys.size);
+    expect(new Set(events.map(({ node, key }) => `${node} ${key}`)).size).toBe(3 * keys.size);
+  }
+});

@@ -26,6 +26,8 @@ type Part = 'extension' | 'clients' | 'nemesis';
 const MS = 1e6;
 /** The grace period after the clients' timeout. An operation that is still in flight then is left incomplete. */
 const LINGER_NS = 3000 * MS;
+/** A response that a fault has delayed arrives within this time of its healing, unless the request was lost. */
+const DRAIN_NS = 1500 * MS;
 /** How much longer a run waits for a fault whose injection has begun. */
 const INJECTION_NS = 30_000 * MS;
 const POLL_NS = 200 * MS;
@@ -101,6 +103,7 @@ export class WorkPhase {
     if (endsWithFaults(plan)) system.at(system.nowNs() + FINAL_LOAD_NS, () => this.#endLoad());
     load.clients.onFaultsDone();
     this.#finish('nemesis');
+    if (this.#mayDrainEarly()) this.#drain();
   }
 
   /** A schedule with fixed times fills the time limit, so it need not have ended by then. */
@@ -145,6 +148,25 @@ export class WorkPhase {
     const disturbLoad = this.#findDisturbance();
     if (disturbLoad === undefined || !this.isRunning) this.stop();
     else this.#awaitExtension(disturbLoad().then(() => this.stop()));
+  }
+
+  /** A user's operation may take long without any fault, and `--max-outage` measures the whole wait for a response. */
+  #mayDrainEarly(): boolean {
+    const { plan, load } = this.#options;
+    const { workload, clients, timing } = plan;
+    if (load.own !== undefined || workload.module !== undefined || workload.isTest) return false;
+    if (plan.sim !== undefined || plan.faults.length === 0) return false;
+    return plan.maxOutageMs === undefined && clients.timeoutMs * MS > DRAIN_NS * timing.scale;
+  }
+
+  /** Leaves the last operations indeterminate without waiting for their timeout, which is as long as a failover. */
+  #drain(): void {
+    const { system, plan, load } = this.#options;
+    if (this.#state === 'ended') return;
+    if (!load.clients.isSpent) return void system.at(system.nowNs() + POLL_NS, () => this.#drain());
+    system.at(system.nowNs() + DRAIN_NS * plan.timing.scale, () => {
+      if (this.#state !== 'ended' && this.#unfinished.has('clients')) this.onLoadDone();
+    });
   }
 
   /** The extension that disturbs the load need not be the one that opens the run. */

@@ -14,6 +14,8 @@ export interface ComparePeeksOptions {
   readonly recorder: Pick<Recorder, 'final'>;
   readonly nodes: readonly NodeName[];
   readonly keys: readonly number[];
+  /** The number of keys that are read at a time on each node. The default is 1. */
+  readonly sessionsPerNode?: number;
   /** Returns the system time at which retries end. It is called once every key has been read once. */
   readonly deadline: () => number;
 }
@@ -90,20 +92,20 @@ function retryDiffering(
   });
 }
 
-/** Reads the local copies of the keys from all nodes in parallel, one key at a time on each node. */
+/** Reads the local copies of the keys from all nodes in parallel. */
 function peekAll(
-  { system, nodes }: PeekOptions,
+  { system, nodes, sessionsPerNode = 1 }: PeekOptions,
   keys: readonly number[],
   done: (differing: number[], readings: Map<number, Map<NodeName, Reading>>) => void,
 ): void {
   const readings = new Map(keys.map((key) => [key, new Map<NodeName, Reading>()]));
-  let pending = nodes.length;
+  let pending = nodes.length * sessionsPerNode;
   const step = (node: NodeName, i: number): void => {
     const key = keys[i];
     if (key !== undefined) {
       system.peek?.(node, key, (reading) => {
         readings.get(key)?.set(node, reading);
-        step(node, i + 1);
+        step(node, i + sessionsPerNode);
       });
       return;
     }
@@ -114,7 +116,7 @@ function peekAll(
         readings,
       );
   };
-  for (const node of nodes) step(node, 0);
+  for (const node of nodes) for (let i = 0; i < sessionsPerNode; i++) step(node, i);
 }
 
 /** Whether the replicas hold different values, or one could not be read. */

@@ -13,7 +13,7 @@ import type { Plan } from '../../plan/plan.ts';
 import type { System } from '../../../cluster/system.ts';
 import { awaitServing, type NotRecovered } from './await-serving.ts';
 import { awaitStartup } from './await-startup.ts';
-import { awaitReplication, comparePeeks } from './compare-peeks.ts';
+import { awaitReplication, comparePeeks, type ComparePeeksOptions } from './compare-peeks.ts';
 import type { FinalPartitions } from './final-partitions.ts';
 import { type FinalWrite, finalWrite, listNodesServing } from './final-write.ts';
 import { type RepeatedReads, repeatFinalReads } from './repeat-final-reads.ts';
@@ -47,6 +47,7 @@ const DEGRADED_SETTLE_MS = 5000;
 const MAX_RESTART_MS = 60_000;
 /** Each operation adds at most one message for the final reads to fetch. The factor allows for redeliveries. */
 const REPEATS_PER_OPERATION = 10;
+const MAX_SESSIONS_PER_NODE = 6;
 
 /** A node that was killed must start again before it can recover. */
 export function estimateRestartMs({ startupMs = 0 }: System): number {
@@ -58,6 +59,8 @@ export class FinalPhases {
   notServed: readonly FailedRead[] = [];
   finalWrite: FinalWrite | undefined;
   readonly #run: EndingRun;
+  /** Reads may lag until this time. It counts from the final write, so the comparison's wait is not repeated. */
+  #lagUntilNs: number | undefined;
 
   constructor(run: EndingRun) {
     this.#run = run;
@@ -180,6 +183,8 @@ export class FinalPhases {
       timeoutNs: plan.final.timeoutMs * MS,
       hasMore: load.workload.hasMore?.bind(load.workload),
       leaderOnly: plan.leaderOnly,
+      // A workload's own final operations may depend on their order.
+      sessionsPerNode: load.workload.final === undefined ? this.#countSessionsPerNode() : 1,
       maxRepeats: REPEATS_PER_OPERATION * load.tally.invoked,
     };
     runFinalReads(options, done);
@@ -196,7 +201,7 @@ export class FinalPhases {
       system: run.system,
       history,
       workload: run.load.workload,
-      untilNs: this.#deadlineNs(),
+      untilNs: this.#lagUntilNs ?? this.#deadlineNs(),
       read: (pending, next) => {
         if (run.isDone()) return;
         this.#read(pending, findLastProcess(history) + 1, (notServed) => {
@@ -256,10 +261,11 @@ export class FinalPhases {
   }
 
   #awaitReplication(done: () => void): void {
-    const { system, recorder, load } = this.#run;
-    if (!needsReplicationWait(recorder.history.header)) return done();
-    const deadline = (): number => this.#deadlineNs();
-    awaitReplication({ system, nodes: this.#alive(), keys: load.keys.used, deadline }, done);
+    if (!needsReplicationWait(this.#run.recorder.history.header)) return done();
+    awaitReplication(
+      this.#planPeeks(this.#alive(), () => this.#deadlineNs()),
+      done,
+    );
   }
 
   async #writeAndCompare(writeMs: number, done: () => void): Promise<void> {
@@ -283,6 +289,7 @@ export class FinalPhases {
         isCancelled: () => run.isDone() || hasCrash(),
       });
     }
+    this.#lagUntilNs = this.#deadlineNs();
     const { node = null, failures = {} } = this.finalWrite ?? {};
     const isCurrent = (name: NodeName): boolean =>
       !awaitReplicas || write === undefined || (node !== null && !(name in failures));
@@ -290,10 +297,23 @@ export class FinalPhases {
   }
 
   #compare(nodes: readonly NodeName[], deadline: () => number, done: () => void): void {
-    const { system, recorder, load } = this.#run;
     if (this.#run.isDone()) return;
     this.#run.enter('comparing');
-    comparePeeks({ system, recorder, nodes, keys: load.keys.used, deadline }, done);
+    comparePeeks(this.#planPeeks(nodes, deadline), done);
+  }
+
+  #planPeeks(nodes: readonly NodeName[], deadline: () => number): ComparePeeksOptions {
+    const { system, recorder, load } = this.#run;
+    const sessionsPerNode = this.#countSessionsPerNode();
+    return { system, recorder, nodes, keys: load.keys.used, sessionsPerNode, deadline };
+  }
+
+  /** A read mostly waits for a quorum or a disk. The system has served the load's clients, so it can serve as many sessions. */
+  #countSessionsPerNode(): number {
+    const { sim, clients, nodes } = this.#run.plan;
+    // A simulated wait takes no time.
+    if (sim !== undefined) return 1;
+    return Math.min(MAX_SESSIONS_PER_NODE, Math.ceil(clients.count / nodes.length));
   }
 
   /** Returns the nodes that did not fail and that recovered. */
