@@ -3,7 +3,7 @@ import { plural } from '../../base/format.ts';
 import type { Requirement } from './requirement.ts';
 
 /** Fewer updates than this rarely expose a bug. */
-const MIN_UPDATES = 20;
+export const MIN_UPDATES = 20;
 
 export function checkUpdateCount(succeeded: number): Requirement | undefined {
   if (succeeded >= MIN_UPDATES) return undefined;

@@ -11,6 +11,7 @@ import { listWorkloadEvents } from '../clients/send.ts';
 import { injectWithSurge } from '../clients/surge.ts';
 import type { Access } from '../clients/updates.ts';
 import type { Workload } from '../clients/workload.ts';
+import { MIN_UPDATES } from '../requirements/required-updates.ts';
 import type { Requirement } from '../requirements/requirement.ts';
 import type { Plan } from '../plan/plan.ts';
 import { ClusterMonitor, type MonitoredRun } from './monitor/cluster-monitor.ts';
@@ -78,6 +79,12 @@ const FINAL_CHECKS: Requirement = {
   problem: 'The run was interrupted before its final checks were complete',
   remedy: 'let the run finish',
 };
+
+/** Only a real system can be slow, and a run that ends by coverage continues until it has its updates anyway. */
+function mayLackUpdates({ clients, sim, coverage, operations }: Plan): boolean {
+  const isTimed = coverage === undefined && operations === undefined;
+  return clients.isSteered === true && sim === undefined && isTimed;
+}
 
 export class Runner {
   readonly #options: RunnerOptions;
@@ -336,6 +343,7 @@ export class Runner {
       recorder,
       faults: plan.faults,
       coverage: plan.coverage,
+      minUpdates: mayLackUpdates(plan) ? MIN_UPDATES : undefined,
       service: this.#service,
       earlierSteps: this.#options.earlierSteps,
       onRetry: (kind) =>

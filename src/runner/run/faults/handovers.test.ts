@@ -162,3 +162,17 @@ test('the few operations of a custom workload reach the later handovers', async 
   const invocations = history.events.filter(({ type }) => type === 'invoke');
   expect(invocations[59]?.time).toBeGreaterThan(10e9);
 });
+
+test('the handovers supply the updates that a run lacks, and then end with their first again', async () => {
+  const faults = listHandovers(3).map((fault) => ({ ...fault, atNs: fault.atNs - 500e6 }));
+  const plan = planWithHandovers(faults);
+  const clients = { ...plan.clients, isSteered: true } as const;
+  const { record, history } = await runPlan({ ...plan, clients }, new ElectingMap());
+  const [first, second] = record.faults as [Timed, Timed];
+  const countUpdates = ({ startNs, endNs }: Timed): number =>
+    history.events.filter(
+      ({ type, f, time }) => type === 'ok' && f !== 'read' && time > startNs && time < endNs,
+    ).length;
+  expect(countUpdates(first)).toBeGreaterThanOrEqual(20);
+  expect(countUpdates(second)).toBeLessThan(10);
+});

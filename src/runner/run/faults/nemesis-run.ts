@@ -72,6 +72,8 @@ export interface NemesisRunOptions {
   readonly faults: readonly Fault[];
   /** If set, the remaining handovers are left out once the run has this coverage. */
   readonly coverage?: CoverageGoal | undefined;
+  /** If set, the handovers also wait for the updates that the run lacks to have this many. */
+  readonly minUpdates?: number | undefined;
   /** If set, the faults wait while the system is down. */
   readonly service?: ServiceState | undefined;
   /** The disk operations of earlier runs of the same system. */
@@ -302,18 +304,31 @@ export class NemesisRun {
     const entry = initialState(fault);
     const run = this.#context;
     const begin = (cause: StartCause): void => this.#begin(entry, cause);
-    const actions = {
-      heal: (cause: EndCause) => this.#end(entry, cause),
-      handOver: (cause: EndCause) => this.#handOver(this.#sequences.findPrincipal(entry), cause),
-    };
     this.#table.add(entry);
     this.#sequences.add(entry);
     this.#startConditions.set(
       entry,
       createStartCondition(entry, run, this.#moments, this.#reactions, begin),
     );
-    this.#endConditions.set(entry, createEndConditions(entry, run, this.#reactions, actions));
+    this.#setEndConditions(entry);
     return entry;
+  }
+
+  #setEndConditions(entry: FaultState): void {
+    const conditions = createEndConditions(entry, this.#context, this.#reactions, {
+      heal: (cause) => this.#end(entry, cause),
+      handOver: (cause) => this.#handOver(this.#sequences.findPrincipal(entry), cause),
+    });
+    this.#endConditions.set(entry, conditions);
+  }
+
+  /** Most handovers end with their first update, so a run whose opening was slow would never get enough for a pass. */
+  #awaitMissingUpdates(entry: FaultState): void {
+    const { end } = entry.fault;
+    const updates = (this.#options.minUpdates ?? 0) - this.#reactions.updates;
+    if (end.type !== 'takeover' || end.maxNs !== undefined || updates <= end.updates) return;
+    entry.fault = { ...entry.fault, end: { updatesNs: end.holdNs, ...end, updates } };
+    this.#setEndConditions(entry);
   }
 
   #wait(entry: FaultState, reason: FaultState['waitsFor']): void {
@@ -373,6 +388,7 @@ export class NemesisRun {
         if (findSequence(other.fault) === entry.fault.due.sequence) this.#end(other, 'preemption');
     entry.waitsFor = undefined;
     entry.state = 'starting';
+    this.#awaitMissingUpdates(entry);
     this.#table.start(entry);
     this.coverage?.onFaultStart();
     this.#watch = undefined;
