@@ -25,6 +25,7 @@ import { etcdSetting } from './etcd/flags.ts';
 import { LeaseLocks, revokeLeases } from './etcd/locks.ts';
 import { findLeader, findPlace, getUrl, members } from './etcd/members.ts';
 import { EtcdWatch } from './etcd/watch.ts';
+import { findLeader as findClaimant } from './shared/find-leader.ts';
 import { onAnyNode } from './shared/run-namespace.ts';
 
 const LOCK_CAVEAT =
@@ -191,16 +192,11 @@ function buildFlags(node: NodeInfo, joining: StartOptions['joining']): readonly 
   return Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`);
 }
 
-async function leader(nodes: readonly NodeInfo[], access: Access): Promise<string | undefined> {
-  const timeout = AbortSignal.timeout(500);
-  const requests = nodes.map((node) =>
-    call(node, 'maintenance/status', {}, timeout, access).catch(() => ({})),
-  );
-  const statuses: readonly EtcdResponse[] = await Promise.all(requests);
-  const leaderIndex = statuses.findIndex(
-    (each) => each.leader && each.leader === each.header?.member_id,
-  );
-  return nodes[leaderIndex]?.name;
+function leader(nodes: readonly NodeInfo[], access: Access): Promise<string | undefined> {
+  return findClaimant(nodes, async (node, signal) => {
+    const status = await call(node, 'maintenance/status', {}, signal, access);
+    return status.leader !== undefined && status.leader === status.header?.member_id;
+  });
 }
 
 /** Executes one operation through etcd's JSON gateway. */
