@@ -48,7 +48,7 @@ async function run({ bytesPerSecond = 100e6, freeBytes, ...conditions }: Conditi
   const writes: { node: string; key: number; bytes: number }[] = [];
   // The map stores the integers, so another client measures their payloads.
   const sizes: number[] = [];
-  const invoke = async ({ value }: Op): Promise<void> => void sizes.push(String(value).length);
+  const invoke = async ({ value }: Op): Promise<void> => void sizes.push((value as string).length);
   const measuring = { connect: async () => ({ invoke }) };
   const context = { runtime: 'netns' } as never;
   const load = createBulkLoad(plan, context, { freeBytes: async () => freeBytes } as never);
