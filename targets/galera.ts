@@ -10,7 +10,7 @@ import {
   flushLogs,
   listObjects,
   openSession,
-  peekMysql,
+  createMysqlPeek,
   resizeRedoLog,
 } from './mysql/database.ts';
 import { assertSynced } from './mysql/galera-membership.ts';
@@ -149,7 +149,7 @@ function galera(mode: string): Target {
     },
     // `peek` must read only the local copy, so it disables the causality check (`wsrep_sync_wait`), which the server
     // may enable by default.
-    peek: (node, key, signal) => peekMysql(node, key, signal, ['wsrep_sync_wait = 0']),
+    peek: createMysqlPeek(['wsrep_sync_wait = 0']),
     connect,
     sql: sqlAccess('mysql', 'repeatable read', (node, signal, login) =>
       openGalera(node, [], true, signal, login),

@@ -14,7 +14,7 @@ import {
   flushLogs,
   listObjects,
   optimizeTable,
-  peekMysql,
+  createMysqlPeek,
   resizeRedoLog,
 } from './mysql/database.ts';
 import { CRASHES, underFaults } from './shared/fault-caveats.ts';
@@ -117,7 +117,7 @@ function mariadb(mode: string): Target {
     setup: createTable,
     listObjects,
     teardown: dropDatabase,
-    peek: peekMysql,
+    peek: createMysqlPeek(),
     connect: (node, signal) => connectMysql(node, level, signal),
     sql: sqlAccess('mysql', level, MysqlClient.open),
   };

@@ -27,6 +27,7 @@ import {
 import { isExternal, onAnyNode, runNamespace } from './shared/run-namespace.ts';
 import { findLeader } from './shared/find-leader.ts';
 import { LARGE_VALUE_BYTES } from './shared/value-limit.ts';
+import { reuseConnections } from './shared/recent-connections.ts';
 
 const REPLICA_SET = 'hermes';
 /** The database name in a cluster that hermes started. */
@@ -63,6 +64,8 @@ function listServerSettings(version = ''): Knobs {
   const { history: _, ...older } = SERVER_SETTINGS;
   return Number.parseInt(version) < 5 ? older : SERVER_SETTINGS;
 }
+
+const withRecentConnection = reuseConnections((node, signal) => MongoClient.open(node, signal));
 
 export default mongodb('linearizable');
 
@@ -127,7 +130,7 @@ async function peek(
   signal: AbortSignal,
 ): Promise<{ readonly value: Value }> {
   const local = { readConcern: { level: 'local' }, $readPreference: { mode: 'nearest' } };
-  return withConnection(MongoClient.open(node, signal), signal, async (client) => ({
+  return withRecentConnection(node, signal, async (client) => ({
     value: await findKey(client, mongoKeys(node), key, local),
   }));
 }

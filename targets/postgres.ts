@@ -26,6 +26,7 @@ import {
   type SqlKeys,
 } from './sql/operations.ts';
 import { LARGE_VALUE_BYTES } from './shared/value-limit.ts';
+import { reuseConnections } from './shared/recent-connections.ts';
 
 /** Debian, PostgreSQL's own RPMs and Homebrew keep each major version in a directory outside the PATH. */
 const BIN_DIRECTORIES = [
@@ -131,6 +132,8 @@ const MAINTENANCE: NonNullable<Target['maintenance']> = {
   },
 };
 
+const withRecentConnection = reuseConnections((node, signal) => PostgresClient.open(node, signal));
+
 export default postgres('serializable');
 
 function postgres(mode: string): Target {
@@ -182,7 +185,7 @@ function postgres(mode: string): Target {
     },
     settled,
     peek: (node, key, signal) =>
-      withConnection(PostgresClient.open(node, signal), signal, async (client) => ({
+      withRecentConnection(node, signal, async (client) => ({
         value: await selectKey(client, sqlKeys(node), key),
       })),
     leader: async (nodes) => nodes[0]?.name,

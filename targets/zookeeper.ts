@@ -17,6 +17,7 @@ import { decodeValue } from './shared/decode-value.ts';
 import { keyPrefix } from './shared/key-prefix.ts';
 import { onAnyNode } from './shared/run-namespace.ts';
 import { onServerError, type Znode, ZooKeeper } from './zookeeper/client.ts';
+import { reuseConnections } from './shared/recent-connections.ts';
 
 const GUARANTEES =
   'https://github.com/apache/zookeeper/blob/release-3.9.4/zookeeper-docs/src/main/resources/markdown/zookeeperInternals.md#consistency-guarantees';
@@ -83,6 +84,8 @@ const SERVER_SETTINGS: Knobs = {
   responseCache: [{ args: ['-Dzookeeper.maxResponseCacheSize=2'] }],
 };
 
+const withRecentSession = reuseConnections((node, signal) => ZooKeeper.open(node, signal));
+
 export default zookeeper('linearizable');
 
 function zookeeper(mode: string): Target {
@@ -120,8 +123,8 @@ function zookeeper(mode: string): Target {
       onAnyNode(nodes, (node) => withSession(node, signal, (run) => run.deleteAll())),
     // Opening the session takes a quorum, but the server reads the value from its own data tree.
     peek: (node, key, signal) =>
-      withSession(node, signal, async (run) => {
-        const { value, mzxid, version } = await run.get(key);
+      withRecentSession(node, signal, async (zk) => {
+        const { value, mzxid, version } = await new Registers(zk, node).get(key);
         // The digest by which the servers compare their data trees covers both fields.
         const ts = mzxid === undefined ? null : `mzxid 0x${mzxid.toString(16)}, version ${version}`;
         return { value, ts };

@@ -3,7 +3,7 @@ import {
   type Client,
   closeOnFailure,
   type NodeInfo,
-  type Value,
+  type Target,
 } from '../../src/cluster/target-api.ts';
 import { withConnection } from '../shared/message-client.ts';
 import { MYSQL_DIALECT, MysqlClient } from './client.ts';
@@ -18,6 +18,7 @@ import {
   type SqlKeys,
   type SqlLogin,
 } from '../sql/operations.ts';
+import { reuseConnections } from '../shared/recent-connections.ts';
 
 /** The database name in a cluster that hermes started. */
 const DATABASE = 'test';
@@ -93,15 +94,12 @@ export async function connectMysql(
   return sqlClient({ ...MYSQL_DIALECT, ...sqlKeys(node) }, client);
 }
 
-export function peekMysql(
-  node: NodeInfo,
-  key: number,
-  signal: AbortSignal,
-  settings: readonly string[] = [],
-): Promise<{ readonly value: Value }> {
-  return withConnection(openSession(node, settings, signal), signal, async (client) => ({
-    value: await selectKey(client, sqlKeys(node), key),
-  }));
+export function createMysqlPeek(settings: readonly string[] = []): NonNullable<Target['peek']> {
+  const withRecentSession = reuseConnections((node, signal) => openSession(node, settings, signal));
+  return (node, key, signal) =>
+    withRecentSession(node, signal, async (client) => ({
+      value: await selectKey(client, sqlKeys(node), key),
+    }));
 }
 
 /** `settings` are assignments to session variables. */
