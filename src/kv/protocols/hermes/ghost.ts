@@ -313,14 +313,16 @@ function onIssue(g: HermesGhost, node: NodeId, event: ProtocolEvent): void {
 }
 
 /**
- * An heir may reuse a timestamp that its predecessor issued but never synced, provided that no other node has seen it. After
- * damage, it suffices that no member holds it any more, which I2 checks.
+ * An heir may reuse a timestamp that its predecessor issued but never synced, provided that no other node has held it in its
+ * current incarnation. An earlier one does not count, because the heirs may have ignored its log (P-12). After damage, it
+ * suffices that no member holds it any more, which I2 checks.
  */
 function forgetIfLost(g: HermesGhost, { updates, held }: GhostKey, node: NodeId, ts: string): void {
   const update = updates.get(ts);
   if (update === undefined || tookEffect(update)) return;
-  const holders = [...held].filter(([, ranges]) => ranges.some((range) => range.ts === ts));
-  const isUnseen = holders.every(([name]) => name.startsWith(`${node}/`));
+  const holds = (ref: NodeRef): boolean =>
+    held.get(refName(ref))?.some((range) => range.ts === ts) === true;
+  const isUnseen = g.nodes.entries().every(([id, { ref }]) => id === node || !holds(ref));
   if (isUnseen || g.damaged?.includes(node) === true) updates.delete(ts);
 }
 
