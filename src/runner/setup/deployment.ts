@@ -208,7 +208,9 @@ function getTiming({ clients, timing }: Plan): Timing {
 /** Data directories are mounted only for the faults that need it, because the file system slows a node down. */
 export function neededDisks({ faults }: Plan, target: Target): RuntimeOptions['disks'] {
   if (hasDiskTriggers(faults)) return 'mounted';
-  const needed = faults.map(({ kind }) => KINDS[kind].diskAccess?.(isThirdParty(target)));
+  const needed = faults.map(({ kind, params }) =>
+    KINDS[kind].diskAccess?.(isThirdParty(target) || params['mounted'] === 1),
+  );
   return needed.includes('mounted') ? 'mounted' : needed.find((access) => access !== undefined);
 }
 
