@@ -37,7 +37,7 @@ describe.runIf(mount === true)(`on FUSE${skipped}`, () => {
   test.each([
     ['ignores them', false, { IGNORES_ERRORS: '1', TRUSTS_LOG: '1' }],
     ['exits and writes its log again', true, {}],
-  ])('after failed fsyncs, a store that %s is valid: %s', async (_, valid, env) => {
+  ])('after failed fsyncs, the validity of a store that %s is %s', async (_, valid, env) => {
     const target = join(import.meta.dirname, '../src/cli/log-store.case.ts');
     // Each key is retired early and each record has its own pages, so that no later write hides the loss.
     const results = await fuzz(

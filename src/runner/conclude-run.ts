@@ -190,10 +190,10 @@ function decideVerdict(
       findModeTarget(plan.mode?.name, context).fixedLeader !== true,
     // With --expect, the user names the guarantee, so it does not matter what the system promises.
     trustsFiles: plan.expect === undefined && exceedsPromise(runRecord, context.subject.target),
-    mayTrustCache: () =>
+    trustsCache:
       !declaresFailedSyncs(plan.mode?.name, context) &&
       plan.expect === undefined &&
-      !ignoresFailedSyncs(runRecord.faults, plan.nodes, history.events, context.workload),
+      !ignoresFailedSyncs(runRecord.faults, plan.nodes),
     distortsWaits: distortsWaits(context.subject.target),
     damagedValue: plan.workload.payloads || runRecord.bulkBytes ? findDamage(history) : undefined,
   });

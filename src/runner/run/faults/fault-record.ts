@@ -53,8 +53,6 @@ export interface FaultRecord {
    * was not reached.
    */
   readonly startNs: number | undefined;
-  /** The time from which the fault was certainly in force. */
-  readonly injectedNs?: number;
   /** The time at which healing started. Healing, which may include a restart, finished at `stopNs`. */
   readonly endNs: number | undefined;
   readonly stopNs: number | undefined;
@@ -78,6 +76,8 @@ export interface FaultRecord {
   readonly unrecovered?: boolean;
   /** Set if the nodes that a handover cut off may have served a client. */
   readonly servedCutOff?: true;
+  /** Set if an update both began and succeeded while a disk fault was in force. */
+  readonly servedUpdate?: true;
 }
 
 /** Formats a fault with the nodes, the links and the disk operation that it actually affected. */

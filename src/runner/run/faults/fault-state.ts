@@ -1,9 +1,11 @@
 /** The state of each fault while a schedule is executed. */
 import type { NodeName } from '../../../base/operation.ts';
 import { redact } from '../../../base/secrets.ts';
+import type { HistoryEvent } from '../../../history/event.ts';
 import { killsNodes } from '../../../nemesis/constraints.ts';
 import type { Fault, FaultReport } from '../../../nemesis/fault.ts';
 import { isCompanion, isHandover, isInEpisode } from '../../../nemesis/timing-access.ts';
+import { type Access, mayBePrefetched } from '../../clients/updates.ts';
 import type { EndCause, FaultRecord } from './fault-record.ts';
 
 export type FaultState = { -readonly [K in keyof FaultRecord]: FaultRecord[K] } & {
@@ -23,6 +25,8 @@ export type FaultState = { -readonly [K in keyof FaultRecord]: FaultRecord[K] } 
   continued: boolean;
   /** Set once a handover has met an end condition other than its limit. */
   isHandedOver?: true;
+  /** The processes that have invoked an operation since a disk fault has been in force. */
+  invokers?: Set<HistoryEvent['process']>;
 };
 
 export function initialState(fault: Fault): FaultState {
@@ -52,6 +56,14 @@ export function applyReport(entry: FaultState, report: FaultReport): void {
   entry.bitten ||= report.bitten;
   // The process that injected the fault may not know all of the run's secrets.
   entry.error ??= report.error && redact(report.error);
+}
+
+/** Sets `servedUpdate`. The response to an invocation that preceded the fault may have been in flight, and so does not count. */
+export function trackUpdates(entry: FaultState, event: HistoryEvent, access: Access): void {
+  if (entry.state !== 'on' || entry.fault.kind !== 'disk') return;
+  if (event.type === 'invoke') (entry.invokers ??= new Set()).add(event.process);
+  if (access === 'update' && entry.invokers?.has(event.process) && !mayBePrefetched(event))
+    entry.servedUpdate = true;
 }
 
 export function delayFault(fault: Fault, ns: number): Fault {

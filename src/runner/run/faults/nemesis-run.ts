@@ -51,6 +51,7 @@ import {
   initialState,
   isUnused,
   mayStartLate,
+  trackUpdates,
 } from './fault-state.ts';
 import { FaultTable } from './fault-table.ts';
 import { createMissDetector, type MissDetector } from './missed-faults.ts';
@@ -256,6 +257,7 @@ export class NemesisRun {
   observe(event: HistoryEvent, access: Access): void {
     this.#reactions.observe(event, access);
     this.#detectMiss(event, access);
+    for (const entry of this.#table.current) trackUpdates(entry, event, access);
     if (this.#stopped) return;
     this.coverage?.observe(event, access);
     this.#sequences.observe(event);
@@ -400,7 +402,6 @@ export class NemesisRun {
     const { system, inject = system.inject.bind(system) } = this.#options;
     this.#moments.inject(entry, this.#sequences.findNext(entry), inject, (report) => {
       entry.state = 'on';
-      entry.injectedNs = this.#now();
       this.#applyReport(entry, report);
       onInjected?.();
       this.#sequences.scheduleCompanions(entry);

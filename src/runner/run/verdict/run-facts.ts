@@ -20,8 +20,8 @@ export interface RunContext {
   /** Whether the system may misbehave after its files were damaged, and whether a moved clock distorts its timed waits. */
   readonly trustsFiles?: boolean;
   readonly distortsWaits?: boolean;
-  /** Returns whether the system may lose what it has read from the page cache after a failed fsync. */
-  readonly mayTrustCache?: () => boolean;
+  /** Whether the system may lose what it has read from the page cache after a failed fsync. */
+  readonly trustsCache?: boolean;
   /** The errors and logs that would report a lack of space. They are absent if that would excuse nothing. */
   readonly spaceReports?: readonly unknown[] | undefined;
 }
