@@ -78,6 +78,8 @@ export interface FaultShapeSpec {
   readonly onlyByName?: true;
   /** If set, the shape may have no effect, because it needs traffic or a view change. */
   readonly mayBeIneffective?: true;
+  /** If set, the episodes begin with another shape of the kind, because this one may leave nothing for the others to affect. */
+  readonly neverFirst?: true;
   /** If set, the shape injects an error that may make the process exit. */
   readonly mayCrash?: true;
   /**

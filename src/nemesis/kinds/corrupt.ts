@@ -49,7 +49,7 @@ export const corrupt: FaultKindSpec = {
     bitflip: { draw: drawMinority },
     truncate: { draw: drawMinority },
     stale: { draw: drawMinority, mayBeIneffective: true },
-    wipe: { draw: drawOne },
+    wipe: { draw: drawOne, neverFirst: true },
   },
 };
 

@@ -38,6 +38,7 @@ test('naming corrupt and kill damages files during crashes of all nodes, without
     const damaged = new Set(damages.flatMap(({ nodes }) => nodes));
     expect(isInOutage(damages[0] as Fault)).toBe(true);
     expect(damages.filter(isInOutage).length).toBeGreaterThan(2);
+    expect(damages[0]?.shape).not.toBe('wipe');
     const turns = damages.flatMap(({ params }) => params['turn'] ?? []);
     expect(turns).toEqual(turns.map((_, i) => (turns[0] as number) + i));
     const crashes = faults.filter((fault) => isInOutage(fault) && !isDamage(fault));

@@ -78,7 +78,10 @@ export function listOpening(
   { needsRejoinTime, variation, settleNs }: EpisodeOptions,
 ): Shape[] {
   const opening = [...Map.groupBy(shapes, ({ kind }) => kind).values()].map((same) => {
-    const certain = same.filter((each) => !each.pauses && !getShapeSpec(each)?.mayBeIneffective);
+    const certain = same.filter((each) => {
+      const { mayBeIneffective, neverFirst } = getShapeSpec(each) ?? {};
+      return !each.pauses && !mayBeIneffective && !neverFirst;
+    });
     const usual = variation.hasBackground && certain.find(({ shape }) => OPENING_SHAPES.has(shape));
     return usual || drawShape(random, certain.length > 0 ? certain : same);
   });
