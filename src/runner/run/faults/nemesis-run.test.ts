@@ -314,6 +314,15 @@ test('an enclosed fault does not wait for the enclosing one after a suspension',
   expect(run.records.map(({ startNs = 0 }) => Math.round(startNs / 1e9))).toEqual([1, 3, 6]);
 });
 
+test('the faults of two sequences still overlap after a suspension', () => {
+  const faults = numberFaults([2, 3].map((sequence) => withSequence(CUT, sequence)));
+  const { run, untilIdle } = createFixture(0, ...faults);
+  run.start();
+  run.suspend()();
+  untilIdle();
+  expect(run.records.map(({ startNs }) => startNs)).toEqual([1e9, 1e9]);
+});
+
 test('an enclosing fault is healed if the load ends before the enclosed ones', () => {
   const faults = script({ forNs: 4e9, end: { type: 'enclosed' } }, { atNs: 3e9 }, { atNs: 6e9 });
   const { run, system, events, untilIdle } = createFixture(0, ...faults);

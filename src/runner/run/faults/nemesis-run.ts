@@ -55,7 +55,7 @@ import {
 } from './fault-state.ts';
 import { FaultTable } from './fault-table.ts';
 import { createMissDetector, type MissDetector } from './missed-faults.ts';
-import { encloses, Sequences } from './sequences.ts';
+import { Sequences } from './sequences.ts';
 import {
   findMissingFaults,
   isMiss,
@@ -367,12 +367,12 @@ export class NemesisRun {
       this.#begin(next, 'postponement');
   }
 
-  /** After a suspension the faults are off schedule, so they no longer overlap, except with a fault that waits for them. */
+  /** After a suspension, the faults with fixed times are off schedule and no longer overlap. Sequences never had such times. */
   #mustPostpone(entry: FaultState): boolean {
+    const conflicts = (other: FaultState): boolean =>
+      [entry, other].some(({ fault }) => fault.due.type === 'time');
     if (this.#suspensions !== undefined)
-      return (
-        this.#suspensions > 0 || this.#table.listActive().some((other) => !encloses(other, entry))
-      );
+      return this.#suspensions > 0 || this.#table.listActive().some(conflicts);
     return this.#outlivesRun && this.#table.current.some(({ state }) => state === 'stopping');
   }
 

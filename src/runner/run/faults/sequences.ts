@@ -23,7 +23,7 @@ interface Sequence {
   next: number;
 }
 
-export function encloses({ fault: outer }: FaultState, { fault: inner }: FaultState): boolean {
+function encloses({ fault: outer }: FaultState, { fault: inner }: FaultState): boolean {
   const isDuring = inner.atNs > outer.atNs && inner.atNs < outer.atNs + outer.forNs;
   return outer.end.type === 'enclosed' && findSequence(inner) === findSequence(outer) && isDuring;
 }
