@@ -8,6 +8,7 @@ import { NOT_CONNECTED } from '../../base/outcomes.ts';
 import type { History } from '../../history/event.ts';
 import type { Recorder } from '../../history/recorder.ts';
 import type { Session, System } from '../../cluster/system.ts';
+import { FIRST_LARGE_VALUE_ID } from './send.ts';
 
 export interface FinalReadsOptions {
   readonly system: Pick<System, 'nowNs' | 'at' | 'session'>;
@@ -82,8 +83,10 @@ export function runFinalReads(
   }
 }
 
+/** The writers of large values have a range of their own, which is left out. */
 export function findLastProcess({ events }: History): number {
-  return events.reduce((last, { process }) => Math.max(last, Number(process) || 0), 0);
+  const processes = events.values().map(({ process }) => Number(process));
+  return processes.reduce((last, id) => (id > last && id < FIRST_LARGE_VALUE_ID ? id : last), 0);
 }
 
 class NodeReads {

@@ -16,6 +16,9 @@ export const RESERVED_KEYS = {
   markers: FIRST_FRESH_KEY + 2_000_000,
 } as const;
 
+/** The processes that write large values, and the integers of those, start far above the workload's. */
+export const FIRST_LARGE_VALUE_ID = 1_000_000_000;
+
 export function isLargeValueKey(key: HistoryEvent['key']): boolean {
   const { largeValues, finalWrite } = RESERVED_KEYS;
   return typeof key === 'number' && key >= largeValues && key < finalWrite;

@@ -10,7 +10,13 @@ import type { Target } from '../../../cluster/target.ts';
 import type { Fault } from '../../../nemesis/fault.ts';
 import { findActivity } from '../../../nemesis/timing-access.ts';
 import type { FaultPhase } from '../../clients/pacers.ts';
-import { isLargeValueKey, RESERVED_KEYS, sleep, withSession } from '../../clients/send.ts';
+import {
+  FIRST_LARGE_VALUE_ID,
+  isLargeValueKey,
+  RESERVED_KEYS,
+  sleep,
+  withSession,
+} from '../../clients/send.ts';
 import { PayloadCodec } from '../../payloads/payload-codec.ts';
 import { withCodecs } from '../../payloads/with-payloads.ts';
 import type { PlanContext } from '../../plan/plan-context.ts';
@@ -22,8 +28,6 @@ const FIRST_KEY = RESERVED_KEYS.largeValues;
 const WRITERS = 2;
 /** A writer alternates between this many keys, so that it does not overwrite what the previous fault may have lost. */
 const KEYS_PER_WRITER = 2;
-/** The processes and the integers of the payloads start here, far above those of the workload. */
-const FIRST_ID = 1_000_000_000;
 /** A server setting may make the system copy all its data after every few updates, so a key then keeps only this much. */
 const TUNED_KEPT_BYTES = 64_000;
 const MAX_RUN_BYTES = 256e6;
@@ -77,7 +81,7 @@ class BulkLoad implements RunExtension {
   #valueBytes = MIN_VALUE_BYTES;
   #demand: Demand | undefined;
   #turn = 0;
-  #nextProcess = FIRST_ID;
+  #nextProcess = FIRST_LARGE_VALUE_ID;
   #isStopped = false;
 
   constructor({ seed, knobs, args }: Plan, target: Target) {
@@ -170,7 +174,7 @@ class BulkLoad implements RunExtension {
     const demand = this.#demand as Demand;
     const isDemanded = this.#chooseSize() > 0;
     const startNs = system.nowNs();
-    const value = FIRST_ID + this.#sizes.size;
+    const value = FIRST_LARGE_VALUE_ID + this.#sizes.size;
     this.#sizes.set(value, bytes);
     const { type } = await send({ f: 'write', key: writer.key, value });
     if (type === 'fail') return false;
