@@ -9,6 +9,7 @@ import {
   NO_FAULTS,
   PLAIN,
   REPEATED_CRASHES,
+  SCRIPTED,
   selectPlain,
   tolerates,
   type Words,
@@ -20,8 +21,10 @@ export const NO_DISTURBANCE = 'no faults';
 export const NAMED_FAULTS = 'the named faults';
 const CRASH_DURING = 'a crash during ';
 
-/** A short hunt reaches only the first disturbances, so these kinds lead. They have the default run and the scripts. */
-const LEADING_KINDS = ['partition', 'kill', 'power', 'disk', 'restart'];
+/** These kinds have schedules of their own: the default run and the scripted episodes. */
+export const AIMED_KINDS: Words = ['partition', ...Object.keys(SCRIPTED)];
+/** With a longer failover, a round has no time for an episode of every kind after its handovers. */
+const MAX_FAST_FAILOVER_MS = 3000;
 
 /** Returns the disturbance in which crashes interrupt a maintenance operation or a store-wide one. */
 export function nameCrashDuring(operation: string): string {
@@ -42,7 +45,10 @@ export function listDisturbances(space: SearchSpace): string[] {
     return [fixed.nemesis.includes('none') ? NO_DISTURBANCE : NAMED_FAULTS];
   const all = [
     NO_DISTURBANCE,
-    ...LEADING_KINDS,
+    // A short hunt reaches only the first disturbances. The first round of `pause` has every kind.
+    'partition',
+    'pause',
+    ...AIMED_KINDS,
     ...[...maintenance, ...storeWide].map(nameCrashDuring),
     ...workloads.flatMap(({ modes }) => modes.flatMap(({ faults }) => faults)),
   ];
@@ -82,7 +88,7 @@ export function drawFaults(
       : { nemesis: ['kill', ...overlapping, `${MAINTENANCE}:${operation}`] };
   const schedules = [
     ...listAimedSchedules(disturbance, mode, space),
-    drawSchedule(source, disturbance, mode, space),
+    variant === 0 ? selectAllKinds(mode, space) : drawSchedule(source, disturbance, mode, space),
   ];
   const words = schedules[variant % schedules.length] as Words;
   // The default run is tuned as it is, and the two presets have no sequence for other kinds.
@@ -99,14 +105,18 @@ function listAimedSchedules(kind: string, mode: ModeChoice, space: SearchSpace):
   return [...(script ? [script] : []), ...crashes.filter((each) => tolerates(mode, each, space))];
 }
 
-/** Half of these schedules have handovers, which a random half of the default kinds accompanies. */
+function selectAllKinds({ faults }: ModeChoice, { hasHandovers, failoverMs }: SearchSpace): Words {
+  return hasHandovers && failoverMs <= MAX_FAST_FAILOVER_MS ? faults : ['sweep', ...faults];
+}
+
+/** Most of these schedules have handovers, which a random half of the default kinds accompanies. */
 function drawSchedule(source: Random, kind: string, mode: ModeChoice, space: SearchSpace): Words {
   const canHandOver = space.hasHandovers && mode.faults.includes('partition');
   const others = DEFAULT_NEMESIS.filter(
     (each) => mode.faults.includes(each) && source.chance(1, 2),
   );
   // A membership change matters most while the majority moves.
-  if (canHandOver && (kind === 'member' || source.chance(1, 2)))
+  if (canHandOver && (kind === 'member' || source.chance(3, 4)))
     return ['partition', kind, ...others];
   return source.chance(1, 3) ? ['fitted', kind, ...others] : [kind];
 }

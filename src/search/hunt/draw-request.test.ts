@@ -401,19 +401,19 @@ describe.each<PlanRequest>([
   { protocol: 'raft' },
 ])('a hunt in %j', (request) => {
   test.each([1, 2])(
-    'with a failover of %i s reaches every kind of fault in six minutes on three clusters',
+    'with a failover of %i s reaches every kind of fault in three minutes on two clusters',
     async (failoverS) => {
       const { space, context } = await draw({ ...request, failoverS }, 0);
-      const freeS = [0, 0, 0];
+      const freeS = [0, 0];
       const kinds = new Set<string>();
       for (const [seed, [first]] of listRounds(space, 40).entries()) {
         const startS = Math.min(...freeS);
         const endS = startS + (first.timeLimitS as number) + OVERHEAD_S;
-        // The other clusters start only after the first round.
+        // The second cluster starts only after the first round.
         if (seed === 0) freeS.fill(endS);
         freeS[freeS.indexOf(Math.min(...freeS))] = endS;
         const { faults } = await planRun(first, seed, context);
-        if (endS <= 360) for (const { kind } of faults) kinds.add(kind);
+        if (endS <= 180) for (const { kind } of faults) kinds.add(kind);
       }
       const tolerated = space.workloads[0]?.modes[0]?.faults ?? [];
       expect(tolerated.length).toBeGreaterThan(6);
@@ -548,12 +548,13 @@ test('--no-knobs keeps the default settings in every round', async () => {
 test('the usual load starts with the scripted episodes, and then crashes nodes in each operation', async () => {
   const args = ['--snapshot-count=77'];
   const { space, context } = await draw({ system: 'etcd', args }, 0);
-  const firsts = listNext(space, 20)
+  const firsts = listNext(space, 22)
     .filter(({ load, requests }) => load === 'usual' && hasFaults(requests))
     .map(({ requests: [first] }) => first);
   const extreme = [...Object.values(space.knobs).flatMap(([first]) => first?.args ?? []), ...args];
   const including = (...words: string[]) => expect.arrayContaining(words);
-  expect(firsts.slice(1, 7)).toMatchObject([
+  expect(firsts.slice(1, 8)).toMatchObject([
+    { nemesis: space.workloads[0]?.modes[0]?.faults, args: extreme },
     { nemesis: including('kill:one', 'power:minority'), args: extreme, nodes: 3 },
     { nemesis: including('power:minority'), args: extreme, nodes: 3 },
     { nemesis: including('partition:one', 'disk:[full,eio]'), args: extreme, nodes: 3 },
@@ -561,7 +562,7 @@ test('the usual load starts with the scripted episodes, and then crashes nodes i
     { nemesis: including('kill', 'maintenance:defragment'), args: extreme },
     { nemesis: ['sweep', 'kill'], nemesisAfter: 'compact', args: extreme },
   ]);
-  const { faults } = await planRun(firsts[6] as PlanRequest, 1, context);
+  const { faults } = await planRun(firsts[7] as PlanRequest, 1, context);
   expect(
     new Set(faults.map((fault) => `${fault.kind} ${findWait(fault, 'operation')?.name}`)),
   ).toEqual(new Set(['kill compact']));

@@ -4,7 +4,7 @@
  */
 import { type Random, random } from '../../base/random.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
-import { isBackground, listDisturbances, NO_DISTURBANCE } from './disturbances.ts';
+import { AIMED_KINDS, isBackground, listDisturbances, NO_DISTURBANCE } from './disturbances.ts';
 import type { SearchSpace } from './draw-request.ts';
 import { type LoadName, listLoads, selectWorkloads, USUAL_LOAD } from './loads.ts';
 
@@ -73,12 +73,13 @@ export class PairQueue {
     return { ...pair, tries, background, untriedModes: [...this.#untriedModes] };
   }
 
-  /** Counts a round as it starts, so that concurrent rounds get different pairs. */
+  /** Counts a round as it starts, so that concurrent rounds get different pairs. It also counts for its other kinds of faults. */
   count({ load, disturbance }: Pair, { nemesis = [], mode = '' }: PlanRequest): void {
     this.#untriedModes.delete(mode);
     for (const [pair, n] of this.#tries) {
-      const overlaps = isBackground(pair.disturbance) && nemesis.includes(pair.disturbance);
-      if (pair.load === load && (pair.disturbance === disturbance || overlaps))
+      const isIncluded =
+        nemesis.includes(pair.disturbance) && !AIMED_KINDS.includes(pair.disturbance);
+      if (pair.load === load && (pair.disturbance === disturbance || isIncluded))
         this.#tries.set(pair, n + 1);
     }
   }
