@@ -10,6 +10,8 @@ import type { Progress } from '../../runner/run/run-record.ts';
 
 /** A run with server settings first restarts its nodes without them, and then with them again. */
 const TRIAL_RESTARTS = 2;
+/** With a slow failover, the planned lengths of the episodes dominate, and their waits for elections add half of that. */
+const WAIT_FACTOR = 1.5;
 
 /** Returns whether the run continues until it has sent `plan.ops` operations. Otherwise that number only paces the load. */
 export function hasOpsTarget(plan: Plan): boolean {
@@ -24,8 +26,9 @@ export function hasOpsTarget(plan: Plan): boolean {
 export function expectDurationMs(plan: Plan): number | undefined {
   const { ops, faults, coverage, timeLimitMs, clients } = plan;
   if (ops === UNLIMITED_OPS) return timeLimitMs;
+  const plannedNs = scheduleEndNs(faults) - (findEpisodesNs(faults) ?? scheduleEndNs(faults));
   const faultsNs = coverage
-    ? expectEndNs(faults, coverage) + expectEpisodesNs(faults)
+    ? expectEndNs(faults, coverage) + Math.max(expectEpisodesNs(faults), WAIT_FACTOR * plannedNs)
     : Math.max(scheduleEndNs(faults), (findEpisodesNs(faults) ?? 0) + expectEpisodesNs(faults));
   const faultsMs = faultsNs / 1e6 + expectRestartsMs(plan);
   const { pacing } = clients;
