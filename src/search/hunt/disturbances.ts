@@ -21,8 +21,8 @@ export const NO_DISTURBANCE = 'no faults';
 export const NAMED_FAULTS = 'the named faults';
 const CRASH_DURING = 'a crash during ';
 
-/** These kinds have schedules of their own: the default run and the scripted episodes. */
-export const AIMED_KINDS: Words = ['partition', ...Object.keys(SCRIPTED)];
+/** These kinds have schedules of their own, such as the default run and the scripted episodes. */
+export const AIMED_KINDS: Words = ['partition', ...Object.keys(SCRIPTED), 'corrupt'];
 /** With a longer failover, a round has no time for an episode of every kind after its handovers. */
 const MAX_FAST_FAILOVER_MS = 3000;
 
@@ -100,6 +100,8 @@ export function drawFaults(
 function listAimedSchedules(kind: string, mode: ModeChoice, space: SearchSpace): Words[] {
   // Handovers have few of the shapes of a partition.
   if (kind === 'partition') return [selectPlain(mode), ['sweep', kind]];
+  // Files are damaged during a crash of all nodes only if the run has kills.
+  if (kind === 'corrupt') return mode.faults.includes('kill') ? [[kind, 'kill']] : [];
   const crashes = { kill: [DISK_CRASHES], power: [REPEATED_CRASHES, DISK_CRASHES] }[kind] ?? [];
   const script = mode.scripted?.[kind];
   return [...(script ? [script] : []), ...crashes.filter((each) => tolerates(mode, each, space))];
