@@ -18,7 +18,7 @@ test('a table that is gone after a kill makes the run invalid', { timeout: 120_0
   const run = await start(['fuzz', '--target', TARGET, '--store', store, ...FLAGS.split(' ')])
     .ended;
   expect(run.code).toBe(1);
-  expect(run.stdout).toMatch(/the system had table kv.*signature +lost-object: table kv\n/s);
+  expect(run.stdout).toMatch(/the system had table kv.*signature +lost-object: table\n/s);
   const [directory = ''] = globSync(join(store, 'register/2*'));
   const checked = await start(['check', directory]).ended;
   expect(checked.code).toBe(1);

@@ -2,12 +2,23 @@ import { expect, test } from 'vitest';
 import type { PlanContext } from '../../plan/plan-context.ts';
 import type { Plan } from '../../plan/plan.ts';
 import target from '../fixtures/table-store.case.ts';
-import { findLostObjects, type InspectedRun, mayLoseObjects } from './lost-objects.ts';
+import {
+  findLostObjects,
+  type InspectedRun,
+  listCreatedObjects,
+  mayLoseObjects,
+} from './lost-objects.ts';
 
 type Listing = (node: string, seconds: number) => readonly string[] | undefined;
 
 /** Returns the lost objects, and the seconds that the check took. An undefined listing is an indefinite error. */
 async function inspect(list: Listing): Promise<[unknown, number]> {
+  const run = createRun(list);
+  const anomaly = await findLostObjects(run, ['a', 'b'], 10e9);
+  return [anomaly?.detail?.['objects'], run.nowNs() / 1e9];
+}
+
+function createRun(list: Listing): InspectedRun {
   let nowNs = 0;
   const system = {
     nodes: ['n1', 'n2', 'n3'],
@@ -19,9 +30,7 @@ async function inspect(list: Listing): Promise<[unknown, number]> {
     listObjects: async (node: string) =>
       list(node, nowNs / 1e9) ?? Promise.reject(new Error('timeout')),
   };
-  const run = { system, nowNs: system.nowNs, isEndingEarly: () => false };
-  const anomaly = await findLostObjects(run as unknown as InspectedRun, ['a', 'b'], 10e9);
-  return [anomaly?.detail?.['objects'], nowNs / 1e9];
+  return { system, nowNs: system.nowNs, isEndingEarly: () => false } as unknown as InspectedRun;
 }
 
 test.each<[string, Listing, string[] | undefined, number]>([
@@ -56,3 +65,16 @@ test.each([
   const context = { subject: { target }, modes: target.modes } as PlanContext;
   expect(mayLoseObjects(plan, context)).toBe(!isChecked);
 });
+
+test('a replica that lags behind the set-up hides none of its objects', async () => {
+  const { system } = createRun((node) => ({ n1: [], n3: ['a', 'b'] })[node]);
+  expect(await listCreatedObjects(system)).toEqual(['a', 'b']);
+});
+
+test.each(['table kv', 'table hermes_fuzz_0a1_2'])(
+  'the form for the %s is the same on a new and on a shared cluster',
+  async (name) => {
+    const run = createRun(() => []);
+    expect((await findLostObjects(run, [name], 1e9))?.form).toBe('table');
+  },
+);

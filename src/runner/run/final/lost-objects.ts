@@ -30,8 +30,7 @@ export function createObjectCheck(plan: Plan, context: PlanContext): RunExtensio
   return {
     // Only an object that a node has shown counts, because a set-up may create less than the target can list.
     async prepare(system) {
-      const listings = system.nodes.flatMap((node) => system.listObjects?.(node) ?? []);
-      if (listings.length > 0) created = await Promise.any(listings).catch(() => []);
+      created = await listCreatedObjects(system);
     },
     start: (controls) => void (run = controls),
     conclude(done) {
@@ -44,6 +43,14 @@ export function createObjectCheck(plan: Plan, context: PlanContext): RunExtensio
     },
     listAnomalies: () => (anomaly === undefined ? [] : [anomaly]),
   };
+}
+
+/** Every node is asked, because the first to respond may be a replica that has not received the set-up yet. */
+export async function listCreatedObjects(
+  system: Pick<System, 'nodes' | 'listObjects'>,
+): Promise<string[]> {
+  const listings = system.nodes.flatMap((node) => system.listObjects?.(node).catch(() => []) ?? []);
+  return [...new Set((await Promise.all(listings)).flat())];
 }
 
 /** Returns whether a fault has a caveat, or discards data that the system does not promise to keep. */
@@ -92,7 +99,8 @@ function describeLoss(
   const pronoun = objects.length === 1 ? 'it' : 'them';
   return {
     type: 'lost-object',
-    form: maskNumbers(objects[0] as string),
+    // The name of an object depends on whether runs share the cluster, so only the kind that precedes it is kept.
+    form: maskNumbers((objects[0] as string).replace(/ .*/s, '')),
     why: `After the set-up, the system had ${joinList(objects)}. All faults were healed, but no node showed ${pronoun} from ${formatSeconds(sinceNs, 1)} to ${formatSeconds(untilNs, 1)} into the run. In the end, every node (${nodes.join(', ')}) reported ${pronoun} as not found.`,
     operations: [],
     detail: { objects, nodes, sinceNs, untilNs },
