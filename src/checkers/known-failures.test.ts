@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { checkHistory, joinVerdicts } from './check.ts';
 import { parseTestHistory } from './history.case.ts';
-import { findKnownFailures, listSignatures, revealUnknown } from './known-failures.ts';
+import { findKnownFailures, isKnown, listSignatures, revealUnknown } from './known-failures.ts';
 import { unknownVerdict } from './undecided.ts';
 import type { Verdict } from './verdict.ts';
 
@@ -66,4 +66,10 @@ test('the signature of an anomaly without a form does not accept a lost write', 
   const anomalies = [{ type: 'nonlinearizable', form: 'lost write', why: '', operations: [] }];
   expect(known).toHaveLength(1);
   expect(findKnownFailures({ valid: false, anomalies }, known)).toBeUndefined();
+});
+
+test('a divergence of values also accepts one of versions, but not the reverse', () => {
+  const versions = 'divergent: the same value with different versions';
+  expect(isKnown(versions, ['divergent'])).toBe(true);
+  expect(isKnown('divergent', [versions])).toBe(false);
 });

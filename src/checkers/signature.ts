@@ -13,11 +13,12 @@ export function getSignature({ type, form }: Pick<Anomaly, 'type' | 'form'>): st
 }
 
 /**
- * Returns whether a stored or `--known` signature covers another one. `nonlinearizable` covers all of its forms, and the
- * signature of a crash without a detail covers all details.
+ * Returns whether a stored or `--known` signature covers another one. `nonlinearizable` and `divergent` cover all of their
+ * forms, and the signature of a crash without a detail covers all details.
  */
 export function matchesSignature(known: string, signature: string): boolean {
-  if (known === 'nonlinearizable' && signature.startsWith(`${known}: `)) return true;
+  if (['nonlinearizable', 'divergent'].includes(known) && signature.startsWith(`${known}: `))
+    return true;
   const shortened = shortenBanner(known);
   return (
     [known, shortened].includes(signature) || signature.startsWith(`${shortened}${DETAIL_MARK}`)
