@@ -13,9 +13,14 @@ export function listMaintenance(context: PlanContext): string[] {
   return isAllowed ? Object.keys(context.subject.target.maintenance ?? {}) : [];
 }
 
-/** Returns the operations that a run calls without being asked to. One may block the system, which `--max-outage` forbids. */
+/** Returns the operations that need not be named to be called. One may block the system, which `--max-outage` forbids. */
+export function listUnnamedMaintenance(request: PlanRequest, context: PlanContext): string[] {
+  return request.maxOutageS === undefined ? listMaintenance(context) : [];
+}
+
+/** Returns the operations that a run calls without being asked to. */
 export function listOwnMaintenance(request: PlanRequest, context: PlanContext): string[] {
-  return request.maxOutageS === undefined && ownsNodes(context) ? listMaintenance(context) : [];
+  return ownsNodes(context) ? listUnnamedMaintenance(request, context) : [];
 }
 
 /** Returns the maintenance operations that run in the background. */
@@ -28,10 +33,14 @@ export function planBackgroundMaintenance(
   return isUsual ? listOwnMaintenance(request, context) : [];
 }
 
-export function planMaintenance({ preset, others }: NemesisWords, context: PlanContext): string[] {
+export function planMaintenance(
+  { preset, others }: NemesisWords,
+  request: PlanRequest,
+  context: PlanContext,
+): string[] {
   const words = others.filter(isMaintenance);
+  if (words.length === 0) return preset === 'steps' ? listUnnamedMaintenance(request, context) : [];
   const names = listMaintenance(context);
-  if (words.length === 0) return preset === 'steps' ? names : [];
   if (names.length > 0) return words.flatMap((word) => selectOperations(word, names));
   throw new UserError(
     `--nemesis ${MAINTENANCE} is not supported here: ${holdsUserData(context) ? 'hermes did not start the nodes' : `${context.system} declares no maintenance operations`}.`,

@@ -75,7 +75,7 @@ export function planNemesis(request: PlanRequest, planning: FaultPlanning): Draw
     adaptive: request.adaptive === true,
     after: planTrigger(request, context),
     upgrade,
-    maintenance: planMaintenance(words, context),
+    maintenance: planMaintenance(words, request, context),
     isMaintenanceNamed: others.some(namesOperation),
   });
   const hasNoTime = handovers && findEpisodesNs(drawn.faults) === undefined;

@@ -123,3 +123,15 @@ test('a round counts its faults and each of its failures once', () => {
   });
   expect(withoutShared(run, [failed('aborted-socket', 'a', 'b')])).toMatchObject({ failures: [] });
 });
+
+test('a run whose only faults are upgrades reaches the pair without faults', () => {
+  const run = {
+    plan: { ...PLAN, clients: {}, faults: [{ kind: 'upgrade' }] },
+    verdict: invalid('lost'),
+    history: { events: [], nemesis: [] },
+    faults: [],
+  } as unknown as FinishedRun;
+  expect(classifyRun(run, { knobs: [], known: [], load: 'usual' })).toMatchObject({
+    reachedPairs: { 'usual + no faults': 1 },
+  });
+});

@@ -166,7 +166,8 @@ function countPairs(
     ...plan.faults.filter((fault) => fault.id === id).flatMap(nameTrigger),
   ]);
   const disturbances = [
-    ...(plan.faults.length === 0 ? [NO_DISTURBANCE] : []),
+    // With `--upgrade-to`, every run has the upgrades.
+    ...(plan.faults.every(({ kind }) => kind === 'upgrade') ? [NO_DISTURBANCE] : []),
     ...(effective.length > 0 ? [NAMED_FAULTS] : []),
     ...effective.map(({ kind }) => kind),
     ...interrupted.map(nameCrashDuring),

@@ -43,13 +43,15 @@ export function listDisturbances(space: SearchSpace): string[] {
   const { fixed, workloads, maintenance = [], storeWide } = space;
   if (fixed.nemesis !== undefined)
     return [fixed.nemesis.includes('none') ? NO_DISTURBANCE : NAMED_FAULTS];
+  // `--nemesis-after` already decides which operation the faults wait for.
+  const awaited = storeWide.filter((f) => (fixed.nemesisAfter ?? f) === f);
   const all = [
     NO_DISTURBANCE,
     // A short hunt reaches only the first disturbances. The first round of `pause` has every kind.
     'partition',
     'pause',
     ...AIMED_KINDS,
-    ...[...maintenance, ...storeWide].map(nameCrashDuring),
+    ...[...maintenance, ...awaited].map(nameCrashDuring),
     ...workloads.flatMap(({ modes }) => modes.flatMap(({ faults }) => faults)),
   ];
   return [...new Set(all)].filter((each) => selectTolerant(each, space).length > 0);
@@ -85,7 +87,7 @@ export function drawFaults(
   if (operation !== undefined)
     return space.storeWide.includes(operation)
       ? { nemesis: ['sweep', 'kill'], nemesisAfter: operation }
-      : { nemesis: ['kill', ...overlapping, `${MAINTENANCE}:${operation}`] };
+      : { nemesis: ['kill', ...overlapping, selectMaintenance(operation)] };
   const schedules = [
     ...listAimedSchedules(disturbance, mode, space),
     variant === 0 ? selectAllKinds(mode, space) : drawSchedule(source, disturbance, mode, space),
@@ -121,6 +123,11 @@ function drawSchedule(source: Random, kind: string, mode: ModeChoice, space: Sea
   if (canHandOver && (kind === 'member' || source.chance(3, 4)))
     return ['partition', kind, ...others];
   return source.chance(1, 3) ? ['fitted', kind, ...others] : [kind];
+}
+
+/** A comma would end the word, so an operation whose name has one is selected together with the others. */
+function selectMaintenance(operation: string): string {
+  return operation.includes(',') ? MAINTENANCE : `${MAINTENANCE}:${operation}`;
 }
 
 function findOperation(disturbance: string): string | undefined {

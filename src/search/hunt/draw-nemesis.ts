@@ -20,6 +20,8 @@ export interface ToleratedFaults {
   readonly faults: Words;
   /** Those selections of `SCRIPTED` that it tolerates. */
   readonly scripted?: Readonly<Record<string, Words>>;
+  /** Whether it tolerates the shapes of `REPEATED_CRASHES`. */
+  readonly canRepeatCrashes?: boolean;
 }
 
 /** An empty list stands for a request without `--nemesis`, so that it can be fixed like any other value. */
@@ -62,9 +64,10 @@ export function selectPlain({ faults }: ToleratedFaults): Words {
   return kinds.length > 0 ? kinds : faults;
 }
 
-export function tolerates({ faults }: ToleratedFaults, words: Words, space: FaultSpace): boolean {
-  if (words === DISK_CRASHES) return space.steps !== undefined && faults.includes('kill');
-  return words.slice(1).every((word) => faults.includes(getKind(word)));
+/** `words` is `DISK_CRASHES` or `REPEATED_CRASHES`. */
+export function tolerates(mode: ToleratedFaults, words: Words, space: FaultSpace): boolean {
+  if (words === DISK_CRASHES) return space.steps !== undefined && mode.faults.includes('kill');
+  return mode.canRepeatCrashes === true;
 }
 
 export function hasHandovers(words: Words, space: FaultSpace): boolean {

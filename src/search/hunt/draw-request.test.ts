@@ -7,6 +7,7 @@ import { FINDINGS } from '../../kv/bugs/findings.ts';
 import { hasHandovers } from '../../nemesis/fault.ts';
 import { findActivity, findWait } from '../../nemesis/timing-access.ts';
 import { FAULT_KINDS } from '../../nemesis/kinds.ts';
+import { withExclusions } from '../../nemesis/support.ts';
 import { makePlan } from '../../runner/plan/make-plan.ts';
 import type { PlanContext } from '../../runner/plan/plan-context.ts';
 import { canSteerLoad } from '../../runner/plan/plan-handovers.ts';
@@ -566,6 +567,40 @@ test('the usual load starts with the scripted episodes, and then crashes nodes i
   expect(
     new Set(faults.map((fault) => `${fault.kind} ${findWait(fault, 'operation')?.name}`)),
   ).toEqual(new Set(['kill compact']));
+});
+
+test.each(['kill:one', 'power:one', 'disk:slow'])(
+  'no round repeats crashes if %s is excluded',
+  async (word) => {
+    const supported = fromKeys(FAULT_KINDS, () => true as const);
+    const capabilities = withExclusions(supported, [word]);
+    const { runs } = await draw({ system: 'etcd', workload: 'rmw' }, 45, { capabilities });
+    expect(runs.filter(({ drawn }) => drawn.nemesis?.includes('combined'))).toEqual([]);
+  },
+);
+
+test('no round calls a maintenance operation under --max-outage', async () => {
+  const { runs } = await draw({ system: 'etcd', workload: 'rmw', maxOutageS: 5 }, 45);
+  expect(runs.some(({ drawn }) => drawn.nemesis?.includes('steps'))).toBe(true);
+  const faults = runs.flatMap(({ plan }) => plan.faults);
+  expect(faults.filter((fault) => findActivity(fault, 'maintenance'))).toEqual([]);
+});
+
+test('a maintenance operation may have a comma in its name', async () => {
+  const request = { system: 'etcd', workload: 'rmw' };
+  const subject = await resolveSubject(request);
+  const maintenance = { 'vacuum (full, analyze)': async () => {} };
+  const target = { ...subject.target, maintenance };
+  const { runs } = await draw(request, 20, { subject: { ...subject, target } });
+  expect(runs.some(({ drawn }) => drawn.nemesis?.includes('maintenance'))).toBe(true);
+});
+
+test.each([
+  ['put', false],
+  ['compact', true],
+])('with --nemesis-after %s, a crash during compact is a pair: %s', async (f, isListed) => {
+  const { space } = await draw({ system: 'etcd', nemesisAfter: f }, 0);
+  expect(listPairs(space).map(namePair).includes('usual + a crash during compact')).toBe(isListed);
 });
 
 test('--nemesis maintenance:NAME interrupts only that operation', async () => {

@@ -22,7 +22,7 @@ import type { NodeName } from '../../base/operation.ts';
 import { allowsShape, type FaultChoice, parseNemesis } from '../../nemesis/nemesis.ts';
 import { getKind, SCRIPTED, type Words } from './draw-nemesis.ts';
 import { planScriptOptions } from '../../runner/plan/plan-added-faults.ts';
-import { listMaintenance, listOwnMaintenance } from '../../runner/plan/plan-maintenance.ts';
+import { listOwnMaintenance, listUnnamedMaintenance } from '../../runner/plan/plan-maintenance.ts';
 import { explainNoPayloads } from '../../runner/plan/plan-payloads.ts';
 import { isAlreadyRunning, type PlanRequest } from '../../runner/plan/plan-request.ts';
 import {
@@ -135,7 +135,7 @@ export async function surveySystem(setup: TestSetup, budgetMs?: number): Promise
       largeValueWorkloads: surveyLargeValues(workloads, request, context, skipped),
       // Others may depend on a cluster that was already running, and a guest's only processor would be the limit.
       maySaturate: !isAlreadyRunning(request) && !holdsUserData(context) && !request.exact,
-      maintenance: listMaintenance(context),
+      maintenance: listUnnamedMaintenance(request, context),
     },
     skipped: [...new Map(skipped.map((entry) => [JSON.stringify(entry), entry])).values()],
     unsupportedFaults: [
@@ -298,8 +298,19 @@ function surveyFaults(
       .map(({ kind }) => kind)
       .filter((kind) => kind !== 'member' || changesMembers),
     scripted: surveyScripted({ ...request, mode: mode?.name }, faults.usable, nodes, context),
+    canRepeatCrashes: canRepeatCrashes(faults.usable, nodes),
     skipped: listSkippedFaults(faults),
   };
+}
+
+/** A caveat or an exclusion may rule out just the shapes that this selection needs. */
+function canRepeatCrashes(tolerated: readonly FaultChoice[], nodes: readonly NodeName[]): boolean {
+  const shape = nodes.length === 1 ? 'all' : 'one';
+  return (
+    allowsShape(tolerated, { kind: 'kill', shape }) &&
+    allowsShape(tolerated, { kind: 'power', shape }) &&
+    allowsShape(tolerated, { kind: 'disk', shape: 'slow' })
+  );
 }
 
 /** These selections name shapes, which would run even if the mode did not tolerate them. */
