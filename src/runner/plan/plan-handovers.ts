@@ -74,7 +74,11 @@ export function planHandovers(
     allowsShape(faults.usable, { kind: 'kill', shape: 'all' });
   const failoverMs = planTimeUnit(request, context);
   const rounds = hasLeases && failoverMs <= FAST_FAILOVER_MS ? 2 : 1;
-  const kinds = listHandoverKinds(data).filter(isBare);
+  // The power losses of the handovers affect all nodes, so the episodes get those of a system that tolerates only smaller ones.
+  const losesPower = allowsShape(faults.usable, { kind: 'power', shape: 'all' });
+  const kinds = listHandoverKinds(data).filter(
+    (kind) => isBare(kind) && (kind !== 'power' || losesPower),
+  );
   const others = faults.usable.filter(({ kind }) => !kinds.includes(kind));
   const awaitsRejoin =
     data === undefined &&

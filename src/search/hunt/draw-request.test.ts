@@ -579,6 +579,17 @@ test.each(['kill:one', 'power:one', 'disk:slow'])(
   },
 );
 
+test.each(['power:all', 'kill:all', 'disk:slow'])(
+  'no round has a caveat if the mode has one for %s',
+  async (word) => {
+    const request = { system: 'etcd', workload: 'rmw' };
+    const { modes } = await resolveSubject(request);
+    const limited = modes.map((mode) => ({ ...mode, faultCaveats: { [word]: 'Not promised.' } }));
+    const { runs } = await draw(request, 45, { modes: limited });
+    expect(runs.filter(({ plan }) => plan.caveat).map(({ drawn }) => drawn.nemesis)).toEqual([]);
+  },
+);
+
 test('no round calls a maintenance operation under --max-outage', async () => {
   const { runs } = await draw({ system: 'etcd', workload: 'rmw', maxOutageS: 5 }, 45);
   expect(runs.some(({ drawn }) => drawn.nemesis?.includes('steps'))).toBe(true);
