@@ -104,11 +104,24 @@ test('a wipe empties the directory regardless of the patterns, and follows no li
   await using outside = await mkdtempDisposable(join(tmpdir(), 'hermes-outside-'));
   writeFileSync(join(outside.path, 'kept'), 'kept');
   symlinkSync(outside.path, join(directory, 'link'));
+  symlinkSync('missing', join(directory, 'dangling'));
   write('log/wal', 'data');
   write('.term', '7');
   expect((await damage('wipe')).counters['bytesDamaged']).toBeGreaterThanOrEqual(4);
   expect([readdirSync(directory), readdirSync(outside.path)]).toEqual([[], ['kept']]);
 });
+
+test.each(['wipe', 'bitflip', 'truncate'] as const)(
+  '%s spares the target of a link that has replaced the directory',
+  async (kind) => {
+    await using outside = await mkdtempDisposable(join(tmpdir(), 'hermes-outside-'));
+    writeFileSync(join(outside.path, 'kept'), 'kept');
+    rmSync(directory, { recursive: true });
+    symlinkSync(outside.path, directory);
+    expect((await damage(kind, 1, ['**'])).counters).toEqual({ bytesDamaged: 0 });
+    expect(readFileSync(join(outside.path, 'kept'), 'utf8')).toBe('kept');
+  },
+);
 
 test('a plain directory cannot lose power', async () => {
   await expect(disk.request({ op: 'cut', loss: 'torn', seed: 1 })).rejects.toThrow(

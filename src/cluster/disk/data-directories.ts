@@ -2,7 +2,7 @@
 import { realpathSync } from 'node:fs';
 import { random } from '../../base/random.ts';
 import { damageInTurn, wipeDirectories } from './damage/damage-file.ts';
-import { findFiles } from './damage/data-files.ts';
+import { findFiles, ifExists } from './damage/data-files.ts';
 import { SavedCopies } from './damage/saved-copies.ts';
 import { mountDirectory } from './fuse/mount.ts';
 import type { DiskRequest, DiskResult } from '../../nemesis/disk-requests.ts';
@@ -23,15 +23,26 @@ export async function openDirectories(paths: readonly string[], mode: DiskMode):
     throw error;
   }
 
+  // A node may have removed a directory, or replaced it with a link to one that the run has not created.
+  const isOwn = (path: string): boolean => {
+    const real = ifExists(() => realpathSync(path)) ?? '';
+    return directories.some((directory) => `${real}/`.startsWith(`${directory}/`));
+  };
   const request = async (request: DiskRequest): Promise<DiskResult> => {
     if (request.op === 'copy') {
-      copies.save(findFiles(paths, request.files));
+      copies.save(findFiles(paths.filter(isOwn), request.files));
       return { counters: {} };
     }
     if (request.op === 'damage') {
       const { damage, files, seed, turn } = request;
-      if (damage === 'wipe') return wipeDirectories(directories);
-      return damageInTurn(damage, findFiles(paths, files), turn, copies, random(seed));
+      if (damage === 'wipe') return wipeDirectories(directories.filter(isOwn));
+      return damageInTurn(
+        damage,
+        findFiles(paths.filter(isOwn), files),
+        turn,
+        copies,
+        random(seed),
+      );
     }
     if (mode === 'plain') throw new Error(`the disk request "${request.op}" needs a mounted disk`);
     const results = mounts.map((mount) => mount.request(request));

@@ -23,6 +23,7 @@ type FileDamage = Exclude<Damage, 'wipe'>;
 
 /** Empties the directories. They remain, because they may be mount points. */
 export function wipeDirectories(directories: readonly string[]): DiskResult {
+  if (directories.length === 0) return NO_DAMAGE;
   const files = findFiles(directories, ['**']);
   const bytesDamaged = files.reduce((sum, { path }) => sum + statSync(path).size, 0);
   for (const directory of directories)
