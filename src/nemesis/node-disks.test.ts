@@ -87,6 +87,17 @@ test.each([
   expect(lab.log.join()).toBe(`fail {"write":"ENOSPC"},heal,fail {}${restart}`);
 });
 
+test.each([
+  [{ onSync: 1, staysDirty: 0 }, false],
+  [{ onSync: 1, staysDirty: 1 }, true],
+  // Earlier releases stored this form.
+  [{ onSync: 1 }, true],
+])('after a failed fsync with %j, the pages stay dirty: %s', (params, staysDirty) => {
+  const lab = new Lab();
+  run(lab, { kind: 'disk', shape: 'eio', params });
+  expect(lab.log[0]).toBe(`fail ${JSON.stringify({ sync: 'EIO', staysDirty })}`);
+});
+
 test('a torn write crashes the node while its fsync is stalled', () => {
   const lab = new Lab();
   lab.respond = ({ op }) => ({

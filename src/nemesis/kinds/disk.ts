@@ -141,7 +141,8 @@ function* cutPowerBeforeSync(
 }
 
 function listFailures(shape: string, params: Params): DiskFailures {
-  const { onSync, onGrowth, staysDirty, delayMs = 100 } = params;
+  // The plans, recipes and histories of earlier releases lack `staysDirty`, and their pages always stayed dirty.
+  const { onSync, onGrowth, staysDirty = 1, delayMs = 100 } = params;
   if (shape === 'slow') return { syncDelayMs: delayMs };
   if (shape === 'full')
     return { write: 'ENOSPC', ...(onGrowth === 1 && { sparesOverwrites: true }) };

@@ -281,7 +281,7 @@ function drawFailedMaintenance(draw: Draw, maintenance: string, shape: string): 
 function drawFailedSyncs(draw: Draw): ScriptedFault[] {
   const { random, failoverNs } = draw;
   const loss = drawFault(random, TOTAL_POWER_LOSS, STYLE, draw);
-  const params = { onSync: 1, mounted: 1 };
+  const params = { onSync: 1, staysDirty: 0, mounted: 1 };
   const error: Fault = { ...loss, kind: 'disk', shape: 'eio', params, forNs: FAILED_DISK_NS };
   const faults = [
     { ...error, params: { ...params, cutsPower: 1 } },

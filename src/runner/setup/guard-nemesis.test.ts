@@ -25,6 +25,13 @@ function explain(members: object): string {
   }
 }
 
+test('a failed fsync marks its pages clean, unless they are to stay dirty', () => {
+  const complete = (params: object) => convert({ kind: 'disk', shape: 'eio', params })?.params;
+  expect(complete({ onSync: 1 })).toEqual({ onSync: 1, staysDirty: 0 });
+  expect(complete({ onSync: 1, staysDirty: 1 })).toEqual({ onSync: 1, staysDirty: 1 });
+  expect(complete({})).toEqual({});
+});
+
 test('the members of a custom fault become its timing', () => {
   const atStep = { step: 'sync of log', inRecovery: true };
   expect(convert({ atStep, waitNs: 5e9, sequence: 3, maintenance: 'checkpoint' })).toMatchObject({

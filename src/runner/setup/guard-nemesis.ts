@@ -87,7 +87,11 @@ function completeFault(value: object, nodes: readonly NodeName[], source: string
   if (nodes[0] === 'n1' && fault.kind !== 'member')
     for (const node of [...fault.links.flat(), ...(fault.nodes === 'leader' ? [] : fault.nodes)])
       requireName('node', node, nodes, source);
-  return migrateFault(fault);
+  // A stored fault without `staysDirty` has the meaning of earlier releases, so the default must be explicit.
+  const { params } = fault;
+  return migrateFault(
+    params['onSync'] ? { ...fault, params: { staysDirty: 0, ...params } } : fault,
+  );
 }
 
 /** Returns the members that have a value. An unknown one is an error, because ignoring it would change what the fault does. */
