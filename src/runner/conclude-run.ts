@@ -12,7 +12,7 @@ import type { Recording } from './run/record-run.ts';
 import { findLongOutage } from './run/outages/long-outage.ts';
 import { collectPanics } from './run/verdict/review-logs.ts';
 import { decideRunVerdict, mustServe } from './run/verdict/run-verdict.ts';
-import { exceedsPromise } from './run/verdict/damaged-nodes.ts';
+import { findUnpromisedDamage } from './run/verdict/damaged-nodes.ts';
 import { ignoresFailedSyncs } from './run/verdict/failed-syncs.ts';
 import { nameOwnStall } from './run/verdict/own-stall.ts';
 import { suggestLeaderOnly } from './run/results/leader-only-hint.ts';
@@ -189,7 +189,10 @@ function decideVerdict(
       (plan.services?.groups.flat() ?? plan.nodes).length > 1 &&
       findModeTarget(plan.mode?.name, context).fixedLeader !== true,
     // With --expect, the user names the guarantee, so it does not matter what the system promises.
-    trustsFiles: plan.expect === undefined && exceedsPromise(runRecord, context.subject.target),
+    unpromisedDamage:
+      plan.expect === undefined
+        ? findUnpromisedDamage(runRecord, context.subject.target)
+        : undefined,
     trustsCache:
       !declaresFailedSyncs(plan.mode?.name, context) &&
       plan.expect === undefined &&

@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import type { Verdict } from '../../../checkers/verdict.ts';
 import {
   beyondPromise,
-  exceedsPromise,
   excuseDamagedNodes,
   findPanicExcuses,
+  findUnpromisedDamage,
 } from './damaged-nodes.ts';
 import type { RunFacts } from './run-facts.ts';
 import type { RunRecord } from '../run-record.ts';
@@ -29,8 +29,10 @@ function record(bitten: boolean, rest: object = {}): RunRecord {
   } as unknown as RunRecord;
 }
 
-const excuse = (run: RunRecord, verdict: Verdict = INVALID) =>
-  beyondPromise({ ...run, verdict, trustsFiles: true } as RunFacts);
+function excuse(run: RunRecord, verdict: Verdict = INVALID, promises: object = {}) {
+  const unpromisedDamage = findUnpromisedDamage(run, { name: 'store', ...promises });
+  return beyondPromise({ ...run, verdict, unpromisedDamage } as RunFacts);
+}
 
 test.each([
   ['truncate', true, { detectsCorruption: true }, false],
@@ -40,7 +42,7 @@ test.each([
   ['wipe', false, {}, false],
 ])('%s with the effect %s exceeds the promise %j: %s', (shape, bitten, promises, expected) => {
   const run = record(bitten, { faults: [{ fault: { kind: 'corrupt', shape }, bitten }] });
-  expect(exceedsPromise(run, { name: 'store', ...promises })).toBe(expected);
+  expect(findUnpromisedDamage(run, { name: 'store', ...promises }) !== undefined).toBe(expected);
 });
 
 test('an anomaly after file damage is beyond the promise of the system', () => {
@@ -59,6 +61,18 @@ test('the excuse counts the crashes', () => {
 test('an anomaly stays invalid if nothing had been damaged yet', () => {
   expect(excuse(record(false))).toBeUndefined();
   expect(excuse(record(true, { violation: { timeNs: 4 } }))).toBeUndefined();
+});
+
+test('an anomaly stays invalid if only promised damage preceded it', () => {
+  const faults = ['stale', 'wipe'].map((shape, i) => ({
+    fault: { kind: 'corrupt', shape },
+    nodes: ['n2'],
+    startNs: 10 * i,
+    bitten: true,
+  }));
+  const excuseAt = (timeNs: number) =>
+    excuse(record(true, { faults, violation: { timeNs } }), INVALID, { detectsCorruption: true });
+  expect([excuseAt(5), excuseAt(15)?.reason]).toEqual([undefined, 'beyond-promise']);
 });
 
 test('a programming error or a memory fault after file damage stays invalid', () => {

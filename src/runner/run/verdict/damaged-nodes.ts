@@ -21,12 +21,12 @@ function damagingFaults(faults: readonly FaultRecord[]): FaultRecord[] {
   return faults.filter(({ fault, bitten }) => fault.kind === 'corrupt' && bitten);
 }
 
-/** Returns whether the run had damage that the system does not promise to survive. */
-export function exceedsPromise(
+/** Returns the first damage that the system does not promise to survive. */
+export function findUnpromisedDamage(
   { faults }: Pick<RunRecord, 'faults'>,
   target: TargetTraits,
-): boolean {
-  return damagingFaults(faults).some(({ fault }) => explainMissingPromise(target, fault.shape));
+): FaultRecord | undefined {
+  return damagingFaults(faults).find(({ fault }) => explainMissingPromise(target, fault.shape));
 }
 
 function damagedNodes(faults: readonly FaultRecord[]): NodeName[] {
@@ -80,8 +80,8 @@ export function excuseDamagedNodes(run: RunRecord): RunRecord {
 
 /** Excuses the anomalies that followed file damage, for a system that does not promise to survive it. */
 export function beyondPromise(facts: RunFacts): Doubt | undefined {
-  const [first] = damagingFaults(facts.faults);
-  if (first === undefined || !facts.trustsFiles) return undefined;
+  const { unpromisedDamage: first } = facts;
+  if (first === undefined) return undefined;
   const cause = `files of ${damagedNodes(facts.faults).join(' and ')} were damaged`;
   return excuseAnomalies(facts, first, cause, 'guarantee to survive this damage');
 }

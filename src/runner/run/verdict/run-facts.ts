@@ -2,6 +2,7 @@
 import type { Anomaly, Verdict } from '../../../checkers/verdict.ts';
 import type { Finding } from '../../requirements/finding.ts';
 import type { Requirement } from '../../requirements/requirement.ts';
+import type { FaultRecord } from '../faults/fault-record.ts';
 import type { Panic } from '../logs/panics.ts';
 import type { RunRecord } from '../run-record.ts';
 
@@ -17,8 +18,9 @@ export interface RunContext {
   /** The anomalies of an outage that exceeds `--max-outage`, and of a payload that was returned damaged. */
   readonly outage?: Anomaly | undefined;
   readonly damagedValue?: Anomaly | undefined;
-  /** Whether the system may misbehave after its files were damaged, and whether a moved clock distorts its timed waits. */
-  readonly trustsFiles?: boolean;
+  /** The first file damage after which the system may misbehave. */
+  readonly unpromisedDamage?: FaultRecord | undefined;
+  /** Whether a moved clock distorts the system's timed waits. */
   readonly distortsWaits?: boolean;
   /** Whether the system may lose what it has read from the page cache after a failed fsync. */
   readonly trustsCache?: boolean;
