@@ -27,12 +27,10 @@ test('the figures on speed are those of the performance page', () => {
 });
 
 test('the figure on unseen bugs is that of the performance page', () => {
-  const blocks = readDoc('reference/performance.md').split('\n\n');
-  const table = blocks.find((block) => block.includes('ZOOKEEPER-2845')) ?? '';
-  const counts = Array.from(table.matchAll(/\| (\d+) \|$/gm), ([, count]) => Number(count));
-  expect(counts).toHaveLength(6);
-  expect(counts.filter((count) => count > 0)).toHaveLength(1);
-  expect(readme).toMatch(/only one of\s\[six published bugs\]/);
+  const figure = /At (\w+), hunts found (\w+) of \[?(\w+)/;
+  const [, ...stated] = figure.exec(readDoc('reference/performance.md')) ?? [];
+  expect(stated).toHaveLength(3);
+  expect(figure.exec(readme)?.slice(1)).toEqual(stated);
 });
 
 /** Returns the cells of a table row on the performance page, by the headings of their columns. */
