@@ -88,9 +88,10 @@ export function drawFaults(
     return space.storeWide.includes(operation)
       ? { nemesis: ['sweep', 'kill'], nemesisAfter: operation }
       : { nemesis: ['kill', ...overlapping, selectMaintenance(operation)] };
+  const hasAllKinds = variant === 0 && !AIMED_KINDS.includes(disturbance);
   const schedules = [
     ...listAimedSchedules(disturbance, mode, space),
-    variant === 0 ? selectAllKinds(mode, space) : drawSchedule(source, disturbance, mode, space),
+    hasAllKinds ? selectAllKinds(mode, space) : drawSchedule(source, disturbance, mode, space),
   ];
   const words = schedules[variant % schedules.length] as Words;
   // The default run is tuned as it is, and the two presets have no sequence for other kinds.
