@@ -20,12 +20,8 @@ const MAX_READ_SHARE = 0.2;
 
 const HEAVY_LOADS = {
   'small updates': {
-    // These workloads store values, whereas the clients of the others mostly wait for each other.
-    selectWorkloads: (space) =>
-      selectSaturating(space).filter(
-        ({ transactional, isSteerable, supportsPayloads }) =>
-          !transactional && (isSteerable === true || supportsPayloads === true),
-      ),
+    // The clients of other workloads mostly wait, for example for a lock or an event.
+    selectWorkloads: (space) => selectSaturating(space).filter(({ isSteerable }) => isSteerable),
     drawFlags: (_, { mix }) => ({
       rate: 'max',
       keys: 30,
