@@ -44,7 +44,7 @@ export function drawPairRound(
   const warm = previous && mayKeepCluster(turn) && modes.find(({ name }) => name === previous.mode);
   const mode = warm || chooseMode(source.split('mode'), modes, turn);
   // Each load starts with another schedule, so that a hunt has used them all before any pair repeats.
-  const variant = tries + listLoads(whole).indexOf(load);
+  const variant = tries + listLoads(whole).indexOf(load) + (turn.isSecond ? 1 : 0);
   const faults = drawFaults(source.split('faults'), turn, variant, mode, whole);
   const cluster = warm
     ? previous
@@ -102,10 +102,10 @@ function chooseSettings(
   nemesis: readonly string[],
 ): ServerSetting[] {
   const extreme = listExtremeSettings(space);
-  // A server setting may select a variant of the protocol, whereas these rounds test the system as it is.
-  if (isOpening(turn)) return extreme.filter(({ isVariant }) => !isVariant);
   // Frequent snapshots replace what a recovery left unsynced, so repeated crashes have the defaults more often.
   const repeatsCrashes = nemesis === DISK_CRASHES || nemesis === REPEATED_CRASHES;
+  // A server setting may select a variant of the protocol, whereas these rounds test the system as it is.
+  if (isOpening(turn)) return repeatsCrashes ? [] : extreme.filter(({ isVariant }) => !isVariant);
   if (source.chance(1, repeatsCrashes ? 2 : 4)) return [];
   return source.chance(1, 3) ? extreme : drawSettings(source, space);
 }
@@ -113,7 +113,8 @@ function chooseSettings(
 /** The first round with partitions is the run of `hermes fuzz`, whose final partitions need the cluster to itself. */
 function isPlain(turn: Turn, { workloads, plainWorkload }: SearchSpace): boolean {
   const hasDefaults = turn.disturbance === 'partition' || turn.disturbance === NAMED_FAULTS;
-  return hasDefaults && isOpening(turn) && workloads.some(({ name }) => name === plainWorkload);
+  const isFirst = isOpening(turn) && !turn.isSecond;
+  return hasDefaults && isFirst && workloads.some(({ name }) => name === plainWorkload);
 }
 
 /** A round has a fixed budget, so it does not end by coverage. A server setting may have shortened the failover. */

@@ -549,21 +549,24 @@ test('--no-knobs keeps the default settings in every round', async () => {
 test('the usual load starts with the scripted episodes, and then crashes nodes in each operation', async () => {
   const args = ['--snapshot-count=77'];
   const { space, context } = await draw({ system: 'etcd', args }, 0);
-  const firsts = listNext(space, 22)
+  const firsts = listNext(space, 28)
     .filter(({ load, requests }) => load === 'usual' && hasFaults(requests))
     .map(({ requests: [first] }) => first);
   const extreme = [...Object.values(space.knobs).flatMap(([first]) => first?.args ?? []), ...args];
   const including = (...words: string[]) => expect.arrayContaining(words);
-  expect(firsts.slice(1, 8)).toMatchObject([
+  expect(firsts.slice(1, 11)).toMatchObject([
     { nemesis: space.workloads[0]?.modes[0]?.faults, args: extreme },
     { nemesis: including('kill:one', 'power:minority'), args: extreme, nodes: 3 },
     { nemesis: including('power:minority'), args: extreme, nodes: 3 },
     { nemesis: including('partition:one', 'disk:[full,eio]'), args: extreme, nodes: 3 },
     { nemesis: including('partition:one', 'kill:one', 'restart'), args: extreme, nodes: 5 },
+    { nemesis: ['combined', 'kill', 'power', 'disk:slow'], args },
+    { nemesis: ['steps'], args },
+    { nemesis: including('sweep', 'partition'), args: extreme },
     { nemesis: including('kill', 'maintenance:defragment'), args: extreme },
     { nemesis: ['sweep', 'kill'], nemesisAfter: 'compact', args: extreme },
   ]);
-  const { faults } = await planRun(firsts[7] as PlanRequest, 1, context);
+  const { faults } = await planRun(firsts[10] as PlanRequest, 1, context);
   expect(
     new Set(faults.map((fault) => `${fault.kind} ${findWait(fault, 'operation')?.name}`)),
   ).toEqual(new Set(['kill compact']));

@@ -11,6 +11,8 @@ import { type LoadName, listLoads, selectWorkloads, USUAL_LOAD } from './loads.t
 export interface Pair {
   readonly load: LoadName;
   readonly disturbance: string;
+  /** If set, this entry of the queue starts with the second schedule of its kind. */
+  readonly isSecond?: true;
 }
 
 /** The pair of one round. */
@@ -25,6 +27,9 @@ export interface Turn extends Pair {
 
 /** The kinds take turns in one sequence, so more of them would each get too few faults. */
 const BACKGROUND_KINDS = 2;
+
+/** Only the usual load has every workload, so it need not wait for repeated crashes, disk operations and every shape of partition. */
+const SECOND_SCHEDULES = ['power', 'kill', 'partition'];
 
 export function namePair({ load, disturbance }: Pair): string {
   return `${load} + ${disturbance}`;
@@ -74,13 +79,13 @@ export class PairQueue {
   }
 
   /** Counts a round as it starts, so that concurrent rounds get different pairs. It also counts for its other kinds of faults. */
-  count({ load, disturbance }: Pair, { nemesis = [], mode = '' }: PlanRequest): void {
+  count({ load, disturbance, isSecond }: Pair, { nemesis = [], mode = '' }: PlanRequest): void {
     this.#untriedModes.delete(mode);
     for (const [pair, n] of this.#tries) {
       const isIncluded =
         nemesis.includes(pair.disturbance) && !AIMED_KINDS.includes(pair.disturbance);
-      if (pair.load === load && (pair.disturbance === disturbance || isIncluded))
-        this.#tries.set(pair, n + 1);
+      const isSame = pair.disturbance === disturbance && pair.isSecond === isSecond;
+      if (pair.load === load && (isSame || isIncluded)) this.#tries.set(pair, n + 1);
     }
   }
 }
@@ -98,7 +103,13 @@ function orderPairs(pairs: readonly Pair[], source: Random): Pair[] {
   const usual = (byLoad.get(USUAL_LOAD) ?? []).toSorted(
     (a, b) => Number(rank(a) === 0) - Number(rank(b) === 0),
   );
-  return interleave([usual, interleave(others)]).toSorted(
+  const seconds = SECOND_SCHEDULES.flatMap((kind) =>
+    usual
+      .filter(({ disturbance }) => disturbance === kind)
+      .map((pair): Pair => ({ ...pair, isSecond: true })),
+  );
+  const end = usual.findLastIndex(({ disturbance }) => AIMED_KINDS.includes(disturbance)) + 1;
+  return interleave([usual.toSpliced(end, 0, ...seconds), interleave(others)]).toSorted(
     (a, b) => Number(isBackground(a.disturbance)) - Number(isBackground(b.disturbance)),
   );
 }
