@@ -105,7 +105,7 @@ function listAimedSchedules(kind: string, mode: ModeChoice, space: SearchSpace):
   if (kind === 'partition') return [selectPlain(mode), ['sweep', kind]];
   // Files are damaged during a crash of all nodes only if the run has kills.
   if (kind === 'corrupt') return mode.faults.includes('kill') ? [[kind, 'kill']] : [];
-  const crashes = { kill: [DISK_CRASHES], power: [REPEATED_CRASHES, DISK_CRASHES] }[kind] ?? [];
+  const crashes = { kill: [DISK_CRASHES], power: [REPEATED_CRASHES] }[kind] ?? [];
   const script = mode.scripted?.[kind];
   return [...(script ? [script] : []), ...crashes.filter((each) => tolerates(mode, each, space))];
 }

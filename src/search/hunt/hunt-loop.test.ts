@@ -134,7 +134,7 @@ test('a system that starts slowly gets faults between its first rounds without t
     false,
     true,
     false,
-    true,
+    false,
     true,
   ]);
 });
@@ -178,7 +178,7 @@ test('trials start after the first failure, get as much time as the search, and 
 });
 
 test.each([
-  [8, /^r{9}t/],
+  [8, /^r{10}t/],
   [40, /^r{21}t+$/],
 ])(
   'with %i workloads, trials wait for the first rounds or for the last part of the budget',
