@@ -11,7 +11,6 @@ import {
   REPEATED_CRASHES,
   SCRIPTED,
   selectPlain,
-  tolerates,
   type Words,
 } from './draw-nemesis.ts';
 import type { ModeChoice, SearchSpace, WorkloadChoice } from './draw-request.ts';
@@ -105,9 +104,12 @@ function listAimedSchedules(kind: string, mode: ModeChoice, space: SearchSpace):
   if (kind === 'partition') return [selectPlain(mode), ['sweep', kind]];
   // Files are damaged during a crash of all nodes only if the run has kills.
   if (kind === 'corrupt') return mode.faults.includes('kill') ? [[kind, 'kill']] : [];
-  const crashes = { kill: [DISK_CRASHES], power: [REPEATED_CRASHES] }[kind] ?? [];
   const script = mode.scripted?.[kind];
-  return [...(script ? [script] : []), ...crashes.filter((each) => tolerates(mode, each, space))];
+  return [
+    ...(script ? [script] : []),
+    ...(kind === 'kill' && space.steps !== undefined ? [DISK_CRASHES] : []),
+    ...(kind === 'power' && mode.canRepeatCrashes === true ? [REPEATED_CRASHES] : []),
+  ];
 }
 
 function selectAllKinds({ faults }: ModeChoice, { hasHandovers, failoverMs }: SearchSpace): Words {

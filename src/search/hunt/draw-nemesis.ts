@@ -64,12 +64,6 @@ export function selectPlain({ faults }: ToleratedFaults): Words {
   return kinds.length > 0 ? kinds : faults;
 }
 
-/** `words` is `DISK_CRASHES` or `REPEATED_CRASHES`. */
-export function tolerates(mode: ToleratedFaults, words: Words, space: FaultSpace): boolean {
-  if (words === DISK_CRASHES) return space.steps !== undefined && mode.faults.includes('kill');
-  return mode.canRepeatCrashes === true;
-}
-
 export function hasHandovers(words: Words, space: FaultSpace): boolean {
   const hasPartitions = words.length === 0 || namesAny(words, ['partition']);
   return space.hasHandovers && hasPartitions && !namesAny(words, EPISODE_PRESETS);

@@ -109,7 +109,7 @@ const MIN_ADAPTIVE_FAILOVER_MS = 1000;
 /** Returns the flags of the run with this seed. It is a pure function. */
 export function drawRequest(seed: number, space: SearchSpace): PlanRequest {
   const source = random(seed).split('hunt');
-  const { fixed, simulated } = space;
+  const { fixed, simulated, nodeCounts } = space;
   if (space.suiteFaults !== undefined) return drawSuiteRequest(source, fixed, space.suiteFaults);
   if (space.test !== undefined) return drawTestRequest(source, fixed, space.test);
   const workload = drawWorkload(source.split('workload'), space.workloads);
@@ -119,7 +119,6 @@ export function drawRequest(seed: number, space: SearchSpace): PlanRequest {
   const repeatsCrashes = !simulated && namesAny(nemesis, [...DISK_CRASHES, 'combined']);
   const settings = configure(drawSettings(source, space), fixed);
   const { nemesisAfter } = fixed;
-  const { nodeCounts } = space;
   const { clients, keys } = simulated ? SIZES.simulated : SIZES.real;
   const sizes = source.split('sizes');
   const drawn: PlanRequest = {

@@ -28,14 +28,17 @@ export interface Turn extends Pair {
 /** The kinds take turns in one sequence, so more of them would each get too few faults. */
 const BACKGROUND_KINDS = 2;
 
-/** Only the usual load has every workload, so it need not wait for repeated crashes, disk operations and every shape of partition. */
+/**
+ * The usual load gets an early second round of these kinds, because no other load has every workload. Their second schedules
+ * have the repeated crashes, the crashes at disk operations and every shape of partition.
+ */
 const SECOND_SCHEDULES = ['power', 'kill', 'partition'];
 
 export function namePair({ load, disturbance }: Pair): string {
   return `${load} + ${disturbance}`;
 }
 
-/** Returns the pairs that the system tolerates and the user's flags allow. Each load starts without a disturbance. */
+/** Returns the pairs that the system tolerates and the user's flags allow. */
 export function listPairs(space: SearchSpace): Pair[] {
   return listLoads(space).flatMap((load) =>
     listDisturbances({ ...space, workloads: selectWorkloads(load, space) }).map((disturbance) => ({
@@ -103,13 +106,13 @@ function orderPairs(pairs: readonly Pair[], source: Random): Pair[] {
   const usual = (byLoad.get(USUAL_LOAD) ?? []).toSorted(
     (a, b) => Number(rank(a) === 0) - Number(rank(b) === 0),
   );
-  const seconds = SECOND_SCHEDULES.flatMap((kind) =>
+  const secondRounds = SECOND_SCHEDULES.flatMap((kind) =>
     usual
       .filter(({ disturbance }) => disturbance === kind)
       .map((pair): Pair => ({ ...pair, isSecond: true })),
   );
   const end = usual.findLastIndex(({ disturbance }) => AIMED_KINDS.includes(disturbance)) + 1;
-  return interleave([usual.toSpliced(end, 0, ...seconds), interleave(others)]).toSorted(
+  return interleave([usual.toSpliced(end, 0, ...secondRounds), interleave(others)]).toSorted(
     (a, b) => Number(isBackground(a.disturbance)) - Number(isBackground(b.disturbance)),
   );
 }

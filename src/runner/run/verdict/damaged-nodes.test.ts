@@ -40,8 +40,10 @@ test.each([
   ['wipe', true, { detectsCorruption: true }, true],
   ['wipe', true, { survivesDiskLoss: true }, false],
   ['wipe', false, {}, false],
-])('%s with the effect %s exceeds the promise %j: %s', (shape, bitten, promises, expected) => {
-  const run = record(bitten, { faults: [{ fault: { kind: 'corrupt', shape }, bitten }] });
+])('%s with the effect %s exceeds the promise %j: %s', (shape, isEffective, promises, expected) => {
+  const run = record(isEffective, {
+    faults: [{ fault: { kind: 'corrupt', shape }, bitten: isEffective }],
+  });
   expect(findUnpromisedDamage(run, { name: 'store', ...promises }) !== undefined).toBe(expected);
 });
 
