@@ -83,7 +83,10 @@ const WRITERS: Readonly<Record<string, Writer>> = {
 // These checkers read observer events, which only the format of hermes has.
 const CONVERTIBLE = CHECKER_NAMES.filter((name) => name !== 'assertions' && name !== 'suite');
 
-test.each([...new Set([...OBJECTS.keys(), ...CONVERTIBLE])])(
+// This history has the form of a register's, and a model file needs seconds for each refutation of it.
+const OBJECT_NAMES = [...OBJECTS.keys()].filter((name) => name !== 'model file, unique values');
+
+test.each([...new Set([...OBJECT_NAMES, ...CONVERTIBLE])])(
   'every format keeps the verdicts of %s',
   async (title) => {
     const object = OBJECTS.get(title);

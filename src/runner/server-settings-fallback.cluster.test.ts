@@ -26,7 +26,7 @@ function fuzz(check: string, output: readonly string[] = ['--json']) {
       },
     };`,
   );
-  const flags = '--runtime process --workload register --ops 300 --seed 1'
+  const flags = '--runtime process --workload register --time-limit 3 --nemesis pause --seed 1'
     .split(' ')
     .concat(output);
   return start(['fuzz', '--target', target, '--store', store, '--allow-missing-faults', ...flags])

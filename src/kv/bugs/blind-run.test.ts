@@ -4,7 +4,7 @@ import { cases, selectVariants } from '../../base/cases.case.ts';
 import { migratePlan } from '../../runner/run/results/migrate.ts';
 import { PROTOCOL_NAMES } from '../protocols/protocols.ts';
 import { simulatePlan } from '../simulate/simulate-plan.ts';
-import { type BlindBug, listBlindBugs, LOG_BASED, runBlind } from './blind-run.case.ts';
+import { listBlindBugs, LOG_BASED, runBlind } from './blind-run.case.ts';
 
 const SIM = { runtime: 'sim' };
 
@@ -27,17 +27,28 @@ test.each(PROTOCOL_NAMES)('a default run of %s passes', { timeout: 300_000 }, as
   }
 });
 
-/** The bounds are below the measured rates by the noise of this sample. */
-test('a default run finds most injectable bugs', { timeout: 1_800_000 }, async () => {
-  const runs: (BlindBug & { isFound: boolean })[] = [];
-  for (const bug of listBlindBugs().filter(({ group }) => group === 'core'))
-    // The rate of the 23 bugs of log-based protocols varies by about eight points between seeds, so CI also uses two.
-    for (const seed of selectVariants([1, 2], LOG_BASED.has(bug.protocol) ? 2 : 1))
-      runs.push({ ...bug, isFound: (await runBlind(bug, seed, SIM)).valid === false });
-  const measureRate = (some: typeof runs) => some.filter((run) => run.isFound).length / some.length;
-  expect(measureRate(runs)).toBeGreaterThan(0.65);
-  expect(measureRate(runs.filter(({ protocol }) => LOG_BASED.has(protocol)))).toBeGreaterThan(0.5);
-});
+/**
+ * The bounds are below the measured rates by the noise of these samples. The rate of the 23 bugs of log-based protocols
+ * varies by about eight points between seeds, so each bug gets two.
+ */
+test.each(
+  selectVariants([
+    { name: 'log-based protocols', protocols: LOG_BASED, bound: 0.5 },
+    { name: 'all protocols', protocols: new Set<string>(PROTOCOL_NAMES), bound: 0.65 },
+  ]),
+)(
+  'a default run finds most bugs of $name',
+  { timeout: 1_800_000 },
+  async ({ protocols, bound }) => {
+    const bugs = listBlindBugs().filter(
+      (bug) => bug.group === 'core' && protocols.has(bug.protocol),
+    );
+    let found = 0;
+    for (const bug of bugs)
+      for (const seed of [1, 2]) if ((await runBlind(bug, seed, SIM)).valid === false) found++;
+    expect(found / (2 * bugs.length)).toBeGreaterThan(bound);
+  },
+);
 
 test.each(selectVariants(listBlindBugs().filter(({ group }) => group === 'members-and-snapshots')))(
   'a default run finds $bug in enough of its seeds',

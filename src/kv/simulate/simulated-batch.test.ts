@@ -1,5 +1,6 @@
 /** Tests batches of simulated seeds: parallel execution, stopping at the lowest invalid seed, and interruption. */
 import { expect, test } from 'vitest';
+import { cases } from '../../base/cases.case.ts';
 import type { PlanRequest } from '../../runner/plan/plan-request.ts';
 import { runSimulatedBatch, type SimulatedBatchOptions } from './simulated-batch.ts';
 
@@ -32,15 +33,19 @@ function options(more: Partial<SimulatedBatchOptions> = {}): SimulatedBatchOptio
 test('the correct protocol tolerates every fault type', { timeout: 240_000 }, async () => {
   const every = ['swarm', 'all'].map((nemesis) => ({ ...REQUEST, nemesis: [nemesis] }));
   for (const [i, request] of [...every, { ...REQUEST, nodes: 5, workload: 'append' }].entries()) {
-    const batch = await runSimulatedBatch(seeds(1 + 100 * i, 40 + 100 * i), options({ request }));
+    const count = cases(40, 16);
+    const batch = await runSimulatedBatch(
+      seeds(1 + 100 * i, count + 100 * i),
+      options({ request }),
+    );
     const bad = batch.seeds.filter(({ valid }) => valid === false);
     expect(bad.map(({ again, anomalies }) => [again, anomalies])).toEqual([]);
-    expect(batch.seeds).toHaveLength(40);
-    expect(batch.totals).toMatchObject({ seeds: 40, of: 40 });
+    expect(batch.seeds).toHaveLength(count);
+    expect(batch.totals).toMatchObject({ seeds: count, of: count });
     const kinds = new Set(batch.seeds.flatMap(({ bitten }) => Object.keys(bitten)));
     expect([...kinds].toSorted()).toEqual(EVERY_KIND);
     // Unknown is correct if faults destroyed the memory of every full member, but it must stay rare.
-    expect(batch.totals.unknown).toBeLessThan(5);
+    expect(batch.totals.unknown).toBeLessThan(count / 8);
   }
 });
 

@@ -73,7 +73,7 @@ test(
 );
 
 test(
-  'a replica that lags for longer than the deadline has not diverged',
+  'a replica that lags for longer than the deadline has not diverged (nightly)',
   async () => {
     const { results, read } = await fuzz('lags');
     expect([results.valid, results.anomalies]).toEqual([true, []]);

@@ -69,7 +69,7 @@ test(
 );
 
 test(
-  'a leader that aborts when it is removed is found',
+  'a leader that aborts when it is removed is found (nightly)',
   async () => {
     const { code, summary, read } = await fuzz('removed-leader-aborts');
     expect(code, summary).toBe(1);
