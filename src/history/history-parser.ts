@@ -25,7 +25,7 @@ import { isSample, nemesisEvent, observerEvent } from './nemesis-records.ts';
 import { type ExportedHeader, readHeaderEvent } from './formats/exported-header.ts';
 import { fieldCode } from './formats/field-names.ts';
 import { parseRecord } from './formats/json-record.ts';
-import type { ChooseTies, FileClock, Json, RecordSink } from './formats/record-sink.ts';
+import type { ChooseReading, FileClock, Json, RecordSink } from './formats/record-sink.ts';
 import type { OuterField } from './conventions/outer-fields.ts';
 import { isOperation } from './conventions/vocabulary.ts';
 import { Survey, hasAmbiguousString } from './survey.ts';
@@ -67,7 +67,7 @@ export interface ParserOptions {
   readonly external?: boolean;
   /** Converts the records unless the history has a header. Without an importer, they are always taken literally. */
   readonly importer?: RecordImporter;
-  readonly chooseTies?: ChooseTies | undefined;
+  readonly chooseReading?: ChooseReading | undefined;
 }
 
 /** Builds a history from events that arrive one at a time, and throws a `UserError` for invalid input. */
@@ -95,10 +95,10 @@ export class HistoryParser implements RecordSink {
   #lineNumber = 0;
   /** The number of records consumed so far. */
   count = 0;
-  readonly chooseTies: ChooseTies | undefined;
+  readonly chooseReading: ChooseReading | undefined;
 
-  constructor({ name, external = false, importer, chooseTies }: ParserOptions) {
-    this.chooseTies = chooseTies;
+  constructor({ name, external = false, importer, chooseReading }: ParserOptions) {
+    this.chooseReading = chooseReading;
     this.#importer = importer;
     this.#clock = new EventClock(external, (why) => this.#reject(why));
     this.#pairer = new EventPairer(external, (why) => this.#reject(why));

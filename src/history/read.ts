@@ -62,7 +62,7 @@ async function readEventFile(
   };
   try {
     await eachText(path, take, onProgress);
-    return options.isPart === true ? found() : chooseLineOrder(found(), options.chooseTies);
+    return options.isPart === true ? found() : chooseLineOrder(found(), options.chooseReading);
   } catch (error) {
     if (!(error instanceof OutOfOrder)) throw error;
     return readEventFile(path, options, options.chooseOrder ?? (() => 'lines'));

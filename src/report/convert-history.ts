@@ -15,7 +15,7 @@ import { checkOutput } from '../history/check-output.ts';
 import { readHistory } from '../history/read.ts';
 import { locate } from '../history/store.ts';
 import { writeAtomically } from '../history/write-atomically.ts';
-import { nameVerdict, orderChoices, Reading } from '../checkers/analyze/reading.ts';
+import { nameVerdict, readerChoices, Reading } from '../checkers/analyze/reading.ts';
 import { parseAssumptions } from './check-flags.ts';
 
 export interface ConversionResult {
@@ -55,7 +55,7 @@ export async function convertHistory(
     map: map === undefined ? undefined : parseColumnMap(map),
   };
   const reading = new Reading(assumptions);
-  const recorded = await readHistory(job.path, { map: job.map, ...orderChoices(reading) });
+  const recorded = await readHistory(job.path, { map: job.map, ...readerChoices(reading) });
   const input = await completeResults(recorded, job);
   const converted = input.hasHeader ? input.history : importForConversion(input, job, reading);
   const serialize = (hasHeader: boolean): Iterable<string> =>

@@ -132,7 +132,7 @@ describe('additional event fields', () => {
     expect(await checkText(toRows(2))).toMatch(/^false/);
   });
 
-  test('uses the result field as the response even if it also holds the value', async () => {
+  test('has two readings if both the value and the result of reads hold written values', async () => {
     const toRows = (...results: readonly number[]): string =>
       table(
         'client,op,value,result,start,end',
@@ -142,10 +142,13 @@ describe('additional event fields', () => {
     for (const results of [
       [2, 2, 99],
       [99, 98, 2],
-    ])
-      expect(await checkText(toRows(...results))).toMatch(
+    ]) {
+      expect(await checkText(toRows(...results))).toMatch(/^unknown[^]*read:response=value/);
+      const assumptions = { 'read:response': 'result' };
+      expect(await checkText(toRows(...results), { assumptions })).toMatch(
         /^false\n.*returned 99, but that value was never/,
       );
+    }
     expect(await checkText(toRows(7, 8, 9))).toMatch(/^true\n[^]*--map result=FIELD/);
   });
 

@@ -494,6 +494,39 @@ test.each([
   },
 );
 
+describe('reads that fill both value and result', () => {
+  /** Each step writes a value, which a read then returns in two cells. */
+  const steps = (...all: readonly (readonly [written: number, value: number, result: number])[]) =>
+    csv(
+      'op,value,result',
+      ...all.flatMap(([written, value, result]) => [
+        `write,${written},`,
+        `read,${value},${result}`,
+      ]),
+    );
+  const equal = Array.from({ length: 300 }, (_, i) => [i + 1, i + 1, i + 1] as const);
+  const versions = steps([10, 10, 1], [1, 1, 2]);
+  const byValue = { assumptions: { 'read:response': 'value' } };
+  const versioned = { model: 'versioned-register' };
+  verdicts(
+    ['versions that were also written', versions, 'unknown'],
+    ['the same, with the field named', versions, true, byValue],
+    ['versions that long equal the values', steps(...equal, [7, 7, 301]), 'unknown'],
+    ['versions that were never written', steps([10, 10, 1], [20, 20, 2]), true],
+    ['a wrong version', steps([10, 10, 1], [20, 20, 1]), false, versioned],
+    ['a constant status', steps([10, 10, 1], [20, 20, 1]), true],
+    ['a stale value beside a status', steps([10, 10, 0], [20, 10, 0]), false],
+    ['an unused value', steps([1, 2, 1], [2, 1, 2]), true],
+  );
+
+  test.each([
+    ['result', steps([5, 0, 5], [0, 0, 0], [6, 0, 6], [7, 0, 99]), 99],
+    ['value', steps([2, 2, 1], [30, 30, 2], [40, 99, 3]), 99],
+  ])('an anomaly of both readings is shown for the likely %s', async (_, text, returned) => {
+    expect(await checkText(text)).toMatch(new RegExp(`^false\\n.*returned ${returned}\\b`));
+  });
+});
+
 test('says how the file was read, on the fast path too', async () => {
   const path = join(dir, 'summary');
   writeFileSync(path, go(put('a', 0), put('b', 0, 'ErrVersion'), get('a', 1)));

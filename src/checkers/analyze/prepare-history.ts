@@ -23,7 +23,7 @@ import {
 } from './interpretation.ts';
 import { describeReading, interpretationNotes } from './interpretation-notes.ts';
 import { selectModels } from './logged-options.ts';
-import { orderChoices, type Reading } from './reading.ts';
+import { readerChoices, type Reading } from './reading.ts';
 
 interface PreparedHistory extends Pick<
   Interpretation,
@@ -45,12 +45,12 @@ export async function prepareHistory(
     map,
     timedOut,
     onRead,
-    ...orderChoices(reading),
+    ...readerChoices(reading),
   };
   const recorded =
     parts === undefined
       ? await readHistory(path, options)
-      : joinHistories(await readParts(parts, options), options.chooseTies);
+      : joinHistories(await readParts(parts, options), options.chooseReading);
   const read = await completeResults(recorded, job);
   const interpretation = read.hasHeader
     ? takeLiterally(read, job, reading)

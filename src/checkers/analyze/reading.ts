@@ -4,7 +4,7 @@
  */
 import { shellQuote } from '../../base/shell-quote.ts';
 import { UserError } from '../../base/user-error.ts';
-import type { TieQuestion } from '../../history/formats/record-sink.ts';
+import type { ReaderQuestion } from '../../history/formats/record-sink.ts';
 import type { ReadOptions } from '../../history/read.ts';
 import type { Verdict } from '../verdict.ts';
 import type { Assumptions, CheckResult } from './check-types.ts';
@@ -20,6 +20,8 @@ interface Question<T extends string> {
   readonly isUsualFirst?: boolean;
   /** The answers that only add constraints to the first, so that their anomalies are the least certain. */
   readonly stricter?: readonly string[];
+  /** The answer whose anomaly is shown if every reading has one. By default, it is the last. */
+  readonly likely?: string;
   /** Returns the flag that selects an answer, if there is a more usual one than `--assume`. */
   readonly flag?: (answer: T) => string | undefined;
   /** The answers that `--assume` accepts, if there are more than the plausible ones. */
@@ -108,11 +110,15 @@ export async function checkReadings(
   if (unused !== undefined)
     throw new UserError(`--assume ${unused}: the history has no such outcome or question.`);
   const relevant = checked.filter((each) => !checked.some((other) => refutes(other, each)));
-  const lenient = relevant.findLast(
-    ({ reading }) =>
-      ![...reading.choices.values()].some(({ stricter, answer }) => stricter?.includes(answer)),
+  const lenient = relevant.findLast(({ reading }) =>
+    reading.choices
+      .values()
+      .every(
+        ({ answer, stricter = [], likely = answer }) =>
+          answer === likely && !stricter.includes(answer),
+      ),
   );
-  const [first, last] = [checked[0], lenient] as [CheckedReading, CheckedReading];
+  const [first, last] = [checked[0], lenient ?? relevant[0]] as [CheckedReading, CheckedReading];
   const usual = relevant[0] as CheckedReading;
   const { valid } = usual.result.verdict;
   const agree = relevant.every(({ result }) => result.verdict.valid === valid);
@@ -208,7 +214,9 @@ export function asAmbiguous(result: CheckResult, why: string): CheckResult {
   };
 }
 
-function describeTies(question: TieQuestion): Question<string> {
+function describeQuestion(question: ReaderQuestion): Question<string> {
+  if (question.id === 'read:response')
+    return { ...question, allowed: ['result', 'value'], isUsualFirst: true };
   if (question.id === 'tick-order')
     return { ...question, allowed: ['rows', 'any'], isStrictFirst: true };
   const isStrictFirst = question.answers[0] === 'sequential';
@@ -220,10 +228,12 @@ function describeTies(question: TieQuestion): Question<string> {
   };
 }
 
-/** Returns the options with which the reader leaves the order of events to a reading. */
-export function orderChoices(reading: Reading): Pick<ReadOptions, 'chooseOrder' | 'chooseTies'> {
+/** Returns the options with which the reader leaves its questions to a reading. */
+export function readerChoices(
+  reading: Reading,
+): Pick<ReadOptions, 'chooseOrder' | 'chooseReading'> {
   return {
     chooseOrder: () => reading.choose({ id: 'order', answers: ['lines', 'time'] }),
-    chooseTies: (question) => reading.choose(describeTies(question)),
+    chooseReading: (question) => reading.choose(describeQuestion(question)),
   };
 }

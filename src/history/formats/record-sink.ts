@@ -6,15 +6,23 @@ export type Json = Record<string, unknown>;
 /** How to order an operation that starts at the time at which another ends. */
 export type Ties = 'overlap' | 'sequential';
 
+/** The field of a row that holds what a read returned. */
+export type ResponseField = 'result' | 'value';
+
 /**
- * A question on operations with equal times, with the answers that are plausible for the file. `tick-order` asks whether
+ * A question that a reader cannot decide, with the answers that are plausible for the file. `tick-order` asks whether
  * a client's rows within one clock tick are in the order in which it ran them.
  */
-export type TieQuestion =
+export type ReaderQuestion =
   | { readonly id: 'ties'; readonly answers: readonly Ties[] }
-  | { readonly id: 'tick-order'; readonly answers: readonly ('rows' | 'any')[] };
+  | { readonly id: 'tick-order'; readonly answers: readonly ('rows' | 'any')[] }
+  | {
+      readonly id: 'read:response';
+      readonly answers: readonly ResponseField[];
+      readonly likely: ResponseField;
+    };
 
-export type ChooseTies = (question: TieQuestion) => string;
+export type ChooseReading = (question: ReaderQuestion) => string;
 
 /** Relates the times of a history's events to those in its file. */
 export interface FileClock {
@@ -45,8 +53,8 @@ export interface RecordSink {
   outerField?(name: string, value: Value): void;
   /** Reports that the reader has converted the times. */
   setClock?(clock: FileClock): void;
-  /** Decides how to order operations with equal times. By default, they overlap. */
-  readonly chooseTies?: ChooseTies | undefined;
+  /** Decides what the file leaves open. Without it, operations with equal times overlap. */
+  readonly chooseReading?: ChooseReading | undefined;
   /** Adds a note that tells the user how the input was interpreted. */
   note(what: string): void;
   /** Rejects the input by throwing a `UserError` with the file name and line number. */

@@ -17,7 +17,7 @@ import { hasFence, removeFences } from './readers/fences.ts';
 import { readPreamble } from './readers/surrounding-text.ts';
 import { rejectContainer } from './readers/unsupported-containers.ts';
 import type { ColumnMap } from './rows/fields.ts';
-import type { ChooseTies } from '../formats/record-sink.ts';
+import type { ChooseReading } from '../formats/record-sink.ts';
 import { readEtcdReport } from './tools/etcd-report.ts';
 
 export { createColumnarImport } from './columnar/columnar-import.ts';
@@ -32,7 +32,7 @@ export {
 export { chooseLineOrder } from './merged-logs.ts';
 export { type Order, OutOfOrder } from './rows/reorder.ts';
 export { type ColumnMap, parseColumnMap } from './rows/fields.ts';
-export type { ChooseTies, Ordering };
+export type { ChooseReading, Ordering };
 
 export interface ImportOptions {
   /** Whether the file is one of several of a run, so that only the times order its events. */
@@ -41,8 +41,8 @@ export interface ImportOptions {
   readonly map?: ColumnMap | undefined;
   /** How to interpret a failure that reports a timeout. By default, it is a definite failure. */
   readonly timedOut?: TimeoutPolicy | undefined;
-  /** Called if events are sorted by time. By default, an operation overlaps those that end when it starts. */
-  readonly chooseTies?: ChooseTies;
+  /** Decides what the file leaves open. By default, an operation overlaps those that end when it starts. */
+  readonly chooseReading?: ChooseReading;
 }
 
 /** The number of bytes used to detect the format. */
@@ -79,7 +79,7 @@ function createReader(
   path: string,
   start: string,
   prefix: string,
-  { map, timedOut, chooseTies, isPart = false }: ImportOptions,
+  { map, timedOut, chooseReading, isPart = false }: ImportOptions,
   order: Ordering,
 ): FormatReader {
   const format = detectFormat(start, path, map);
@@ -88,7 +88,7 @@ function createReader(
   const isByTime = !external || isPart;
   const ordering: Ordering = typeof order === 'function' && isByTime ? () => 'time' : order;
   const importer = new EventImporter(timedOut, ordering, isPart);
-  const parser = new HistoryParser({ name: basename(path), external, importer, chooseTies });
+  const parser = new HistoryParser({ name: basename(path), external, importer, chooseReading });
   for (const field of readPreamble(prefix)) parser.outerField(...field);
   return createFormatReader(format, parser, map);
 }

@@ -1,7 +1,7 @@
 /** Merges the histories that the clients of one run have recorded in separate files. */
 import { UserError } from '../../base/user-error.ts';
 import { clientOf, type HistoryEvent } from '../event.ts';
-import type { ChooseTies, Json } from '../formats/record-sink.ts';
+import type { ChooseReading, Json } from '../formats/record-sink.ts';
 import type { ReadHistory } from '../history-parser.ts';
 import { type Operation, type Row, pairByTime } from './rows/order-by-time.ts';
 import { inTimeOrder } from './rows/reorder.ts';
@@ -18,13 +18,13 @@ const UNIX_TIME_MIN_NS = 10n ** 18n;
 const DAY_NS = 86_400n * 10n ** 9n;
 
 /** Merges the events by time, and modifies them in place. Throws a `UserError` if nothing orders the files. */
-export function joinHistories(files: readonly Part[], chooseTies?: ChooseTies): ReadHistory {
+export function joinHistories(files: readonly Part[], chooseReading?: ChooseReading): ReadHistory {
   // The order of the arguments must not even decide where a search reaches its limit.
   const parts = files.toSorted((a, b) => (a.name < b.name ? -1 : 1));
   alignClocks(parts);
   if (shareClients(parts)) parts.forEach(qualifyClients);
   const notes = parts.flatMap((part) => part.notes);
-  const sink = { chooseTies, note: (note: string) => notes.push(note) };
+  const sink = { chooseReading, note: (note: string) => notes.push(note) };
   const events =
     mergeByTime(
       ([] as HistoryEvent[]).concat(...parts.map(({ history }) => history.events)),

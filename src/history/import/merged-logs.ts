@@ -3,14 +3,14 @@
  * clock tick, its lines then keep the order of each client, but show none between the clients.
  */
 import type { HistoryEvent } from '../event.ts';
-import type { ChooseTies } from '../formats/record-sink.ts';
+import type { ChooseReading } from '../formats/record-sink.ts';
 import type { ReadHistory } from '../history-parser.ts';
 import { mergeByTime } from './join-histories.ts';
 
 const UNIX_SECONDS_MIN = 1e9;
 
 /** Returns the history as it is, unless the reading is that the events of different clients within a tick overlap. */
-export function chooseLineOrder(read: ReadHistory, choose: ChooseTies | undefined): ReadHistory {
+export function chooseLineOrder(read: ReadHistory, choose: ChooseReading | undefined): ReadHistory {
   const { history, hasHeader, isOrderStated } = read;
   if (hasHeader || isOrderStated === true || !mayBeMerged(read)) return read;
   if (choose?.({ id: 'ties', answers: ['sequential', 'overlap'] }) !== 'overlap') return read;

@@ -119,6 +119,7 @@ export class TableReader extends LineReader {
     if (!this.#hasFirstRow) this.#begin(parsedRow);
     if ('begins' in parsedRow !== (this.#operations !== undefined)) return false;
     this.builder.readsHaveResults ||= this.#table.rows.readsHaveResults;
+    this.builder.mayBeMisread ||= this.#table.rows.hasTwoResponses;
     const times = 'begins' in parsedRow ? [parsedRow.begins, parsedRow.ends] : [parsedRow.at];
     if (!times.every((time) => isSameRepresentation(this.#firstTime, time))) return false;
     if ('begins' in parsedRow && isNonClientEvent(parsedRow.invoke)) return false;

@@ -70,7 +70,7 @@ export class EventImporter implements RecordImporter {
 
   *release(sink: RecordSink): Iterable<LocatedRecord> {
     if (typeof this.#order === 'function')
-      for (const row of reorder(this.#unsorted, this.#order, sink.chooseTies))
+      for (const row of reorder(this.#unsorted, this.#order, sink.chooseReading))
         if (this.#normalizer.normalize(row.record, row.text, row.line)) yield row;
     const unpaired = this.#normalizer.firstUnpaired;
     if (unpaired !== undefined)

@@ -2,7 +2,7 @@
  * Decides in which order a client ran the rows of a table. Its times decide, except among operations that start and end
  * within one clock tick. Only the order of their rows tells those apart, and sorting the table may have changed it.
  */
-import type { ChooseTies } from '../../formats/record-sink.ts';
+import type { ChooseReading } from '../../formats/record-sink.ts';
 import type { Operation } from './order-by-time.ts';
 import { compareTimestamps, isBefore } from './timestamps.ts';
 
@@ -23,7 +23,7 @@ const CONFIRMATIONS_MIN = 10;
  */
 export function inClientOrder(
   rows: readonly Operation[],
-  choose: ChooseTies | undefined,
+  choose: ChooseReading | undefined,
 ): readonly Operation[] {
   const clients = [...Map.groupBy(rows, ({ invoke }) => invoke['process']).values()];
   const pairs = clients.flatMap(listPairs);

@@ -7,7 +7,7 @@ import {
   overlapNotes,
   pairByTime,
 } from './order-by-time.ts';
-import type { ChooseTies, RecordSink } from '../../formats/record-sink.ts';
+import type { ChooseReading, RecordSink } from '../../formats/record-sink.ts';
 import { TieCounter } from './tied-times.ts';
 import { type Timestamp, compareTimestamps, elapsedBetween } from './timestamps.ts';
 
@@ -24,7 +24,7 @@ export type Order = 'lines' | 'time';
 export function reorder(
   rows: readonly Row[],
   choose: () => Order,
-  chooseTies?: ChooseTies,
+  chooseReading?: ChooseReading,
 ): readonly Row[] {
   const times = rows.flatMap(({ at }) => at ?? []);
   const steps = times.slice(1).map((at, i) => compareTimestamps(times[i] as Timestamp, at));
@@ -38,7 +38,7 @@ export function reorder(
   const operations = times.length === rows.length ? pairByTime(clientRows) : undefined;
   if (operations?.[0] === undefined || !steps.some((step) => step > 0)) return rows;
   if (showsConcurrency(clientRows) && choose() === 'lines') return rows;
-  const ordered = inTimeOrder(operations, { chooseTies }, { isInProcessOrder: true });
+  const ordered = inTimeOrder(operations, { chooseReading }, { isInProcessOrder: true });
   return [...ordered, ...rows.filter((row) => !isClient(row))].sort((a, b) =>
     compareTimestamps(a.at as Timestamp, b.at as Timestamp),
   );
@@ -50,11 +50,11 @@ export function reorder(
  */
 export function* inTimeOrder(
   unsorted: readonly Operation[],
-  sink: Partial<Pick<RecordSink, 'note' | 'chooseTies'>>,
+  sink: Partial<Pick<RecordSink, 'note' | 'chooseReading'>>,
   { isInProcessOrder = false } = {},
 ): Iterable<Row> {
   const rows = unsorted.toSorted((a, b) => a.line - b.line);
-  const operations = isInProcessOrder ? rows : inClientOrder(rows, sink.chooseTies);
+  const operations = isInProcessOrder ? rows : inClientOrder(rows, sink.chooseReading);
   const origin = operations[0]?.begins as Timestamp;
   const processes = new Map<unknown, number>();
   const times = {
@@ -71,7 +71,7 @@ export function* inTimeOrder(
   const counter = new TieCounter();
   counter.add(times, overlapping.events);
   const isSequential =
-    sink.chooseTies?.({ id: 'ties', answers: counter.plausible }) === 'sequential';
+    sink.chooseReading?.({ id: 'ties', answers: counter.plausible }) === 'sequential';
   const order = isSequential ? orderByTime({ ...times, isSequential }) : overlapping;
   const { events, lanes, ties } = order;
   for (const event of events) {

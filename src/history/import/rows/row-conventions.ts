@@ -5,9 +5,10 @@
 import { plural } from '../../../base/format.ts';
 import { deriveKeysFromUrls } from './url-keys.ts';
 import type { SourceLocation } from './order-by-time.ts';
+import { ReadResponses } from './read-responses.ts';
 import { cellText } from './row-record.ts';
 import { isRead, parseOutcome } from '../../conventions/vocabulary.ts';
-import type { Json } from '../../formats/record-sink.ts';
+import type { ChooseReading, Json } from '../../formats/record-sink.ts';
 
 /** The operations that must have an argument, such as `write` and `enqueue`. */
 const OPERATIONS_WITH_VALUE = new Set(['write', 'w', 'put', 'set', 'append', 'enqueue', 'push']);
@@ -38,15 +39,7 @@ export class RowConventions {
   #sawNoMessage = false;
   /** The invocations of operations other than reads. */
   readonly #updates: Json[] = [];
-  /** The reads whose result column and value column differ, each paired with the content of its value column. */
-  readonly #ambiguousReads: (readonly [end: Json, other: unknown])[] = [];
-  /**
-   * Whether some read had equal result and value columns, which confirms that the result column holds the value that
-   * was read.
-   */
-  #resultConfirmed = false;
-  /** The reads whose result may be a version, each with its result and the content of its value column. */
-  readonly #possibleVersions: (readonly [end: Json, result: number, value: unknown])[] = [];
+  readonly responses = new ReadResponses();
   /** The events whose key field may hold either a key or a URL. */
   readonly #withUncertainKey: Json[] = [];
   /**
@@ -77,22 +70,6 @@ export class RowConventions {
   /** The location of the first write if no write in the table has a value, and otherwise undefined. */
   get valuelessWrite(): SourceLocation | undefined {
     return this.#valuelessWrite ?? undefined;
-  }
-
-  /**
-   * Records a read that has both a result column and a value column, so that `resolve` can decide which holds the value
-   * that was read.
-   */
-  observeResult(completion: Json, result: unknown, valueCell: unknown): void {
-    if (completion['type'] !== 'ok' || !isRead(completion['f'])) return;
-    if (completion['value'] !== valueCell) this.#ambiguousReads.push([completion, valueCell]);
-    else this.#resultConfirmed ||= result === valueCell;
-  }
-
-  /** Records a read with a result, which is a version if the table turns out to have the operations of the native format. */
-  observePossibleVersion(completion: Json, result: unknown, valueCell: unknown): void {
-    if (completion['type'] === 'ok' && typeof result === 'number')
-      this.#possibleVersions.push([completion, result, valueCell]);
   }
 
   /**
@@ -131,54 +108,23 @@ export class RowConventions {
   get needsAllRows(): boolean {
     const { length } = this.#withMessage;
     const codes = this.#codes.size + (this.#isHttp ? 1 : 0);
-    return length + this.#withUncertainKey.length + this.#ambiguousReads.length > 0 || codes > 1;
+    return length + this.#withUncertainKey.length > 0 || this.responses.isAmbiguous || codes > 1;
   }
 
   /**
    * Decides the meaning of all ambiguous columns, updates the recorded events accordingly, and returns notes on the
    * decisions.
    */
-  resolve(): string[] {
+  resolve(choose: ChooseReading | undefined): string[] {
     // Some languages return an empty string for an absent value, so an empty result is treated as nil unless an empty
     // string was also written.
     if (!this.#wroteEmpty && !this.#stringsOnly)
       for (const record of this.#emptyResults) record['value'] = null;
     return [
-      ...(this.#resolveVersions() ?? this.#resolveResults()),
+      ...this.responses.resolve(this.#updates, choose),
       ...this.#resolveCodes(),
       ...this.#resolveMessages(),
       ...this.#resolveKeys(),
-    ];
-  }
-
-  /** Beside `cas-version`, a read has both a value and a version. Returns undefined if the results are not versions. */
-  #resolveVersions(): string[] | undefined {
-    const hasValues = this.#possibleVersions.some(([, , value]) => value !== null);
-    if (!hasValues || !this.#updates.some(({ f }) => f === 'cas-version')) return undefined;
-    for (const [completion, result, value] of this.#possibleVersions)
-      Object.assign(completion, { value, result });
-    return [
-      'the result field of a read is its version, because the table has cas-version; override with --map result=FIELD',
-    ];
-  }
-
-  /**
-   * Decides which column holds the value that a read returned. If the value column contains written values and the
-   * result column does not, the result column is only a status.
-   */
-  #resolveResults(): string[] {
-    if (this.#ambiguousReads.length === 0 || this.#resultConfirmed) return [];
-    const toText = (value: unknown): string => JSON.stringify(value);
-    const written = new Set(
-      this.#updates.flatMap(({ value }) => (Array.isArray(value) ? value : [value]).map(toText)),
-    );
-    const resultsAreStatuses = this.#ambiguousReads.every(
-      ([{ value }, valueCell]) => written.has(toText(valueCell)) && !written.has(toText(value)),
-    );
-    if (!resultsAreStatuses) return [];
-    for (const [completion, valueCell] of this.#ambiguousReads) completion['value'] = valueCell;
-    return [
-      'reads use their value field as the response, because it holds values that were written and the result field does not; override with --map result=FIELD',
     ];
   }
 

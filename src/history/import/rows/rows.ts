@@ -188,6 +188,11 @@ export class Rows {
     );
   }
 
+  /** Whether reads fill two fields, which may differ in a row that the columnar reader does not pass on. */
+  get hasTwoResponses(): boolean {
+    return this.#conventions.responses.hasValues;
+  }
+
   /** Returns the length of one time unit in nanoseconds, inferred from the first time. */
   tick(first: Timestamp): number {
     return this.#times.tick(first);
@@ -205,7 +210,7 @@ export class Rows {
         first,
         `the type is ${quoteCell(first.cell)}; expected invoke, ok, fail or info. ${this.#unknownTypes.advise()}`,
       );
-    for (const note of this.#conventions.resolve()) this.#sink.note(note);
+    for (const note of this.#conventions.resolve(this.#sink.chooseReading)) this.#sink.note(note);
     if (this.readsHaveResults) this.#sink.markReadsHaveResults();
     const { valuelessWrite } = this.#conventions;
     if (valuelessWrite !== undefined)
@@ -247,11 +252,17 @@ export class Rows {
 
   #observeResult(end: Json, { byField, columns, names }: SourceRow): void {
     const { value, result } = byField;
-    if (!isRead(end['f']) || 'result' in this.#map || columns.value === undefined) return;
+    if (result === null || end['type'] !== 'ok' || !isRead(end['f'])) return;
+    if ('result' in this.#map || columns.value === undefined) return;
     // A field of the request never holds what a read returned.
-    if ((value ?? result) === null || sideOf(names[columns.value] ?? '') === 'input') return;
-    if (columns.version === undefined) this.#conventions.observePossibleVersion(end, result, value);
-    if (value !== null && value !== '') this.#conventions.observeResult(end, result, value);
+    if (sideOf(names[columns.value] ?? '') === 'input') return;
+    const mayBeVersion = typeof result === 'number' && columns.version === undefined;
+    this.#conventions.responses.observe({
+      end,
+      result,
+      value: value === '' ? null : value,
+      mayBeVersion,
+    });
   }
 
   #parseStatus(row: SourceRow, field: Field): string | undefined {
