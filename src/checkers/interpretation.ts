@@ -37,6 +37,13 @@ export function interpretCalls(
   return { calls: read, silent };
 }
 
+/** Replaces the results of 0 by nil. Only an `add` makes them equal on a key, but a counter starts at 0 without one. */
+export function withZeroAsNil(reads: readonly Call[]): readonly Call[] {
+  return reads.map((call) =>
+    call.end?.value === 0 ? { ...call, end: { ...call.end, value: null } } : call,
+  );
+}
+
 function isNilRead({ invoke, end }: Call): boolean {
   return invoke.f === 'read' && end?.type === 'ok' && end.value === null;
 }

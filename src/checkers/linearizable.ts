@@ -38,8 +38,9 @@ import {
 import { modelOfRegister } from './models/register.ts';
 import { containsAdd } from './columns.ts';
 import { guardModel } from './custom-code.ts';
+import { inferModel } from './infer-model.ts';
 import { type KeySummary, countKey, emptySummary, buildVerdict } from './key-summary.ts';
-import { type Interpretation, interpretCalls } from './interpretation.ts';
+import { type Interpretation, interpretCalls, withZeroAsNil } from './interpretation.ts';
 import type { Invalid, Limits, UnknownReason, Valid, Verdict } from './verdict.ts';
 import { Prefetcher } from './prefetch.ts';
 
@@ -137,6 +138,7 @@ class LinearizabilityCheck {
   readonly #passed: (KeyResult | DiscardedKey)[] = [];
   /** The reads are counted only to relate the ignored ones to them. */
   readonly #countsReads: boolean;
+  readonly #hasCounters: boolean;
   #reads = 0;
   #ignoredReads = 0;
   #observed = false;
@@ -152,6 +154,7 @@ class LinearizabilityCheck {
       (this.#model.partition !== undefined || request.independent !== true)
         ? partitionHistory(history.events, this.#model)
         : callsByKey(history.events);
+    this.#hasCounters = model === undefined ? isCounterHistory(history) : model === 'counter';
     this.#crashesNs = listTotalCrashes(history);
     this.#prefetcher = new Prefetcher(history.events);
     this.#countsReads = request.nilRead === 'any' && this.#parts.some((part) => part.hasNilRead);
@@ -249,7 +252,11 @@ class LinearizabilityCheck {
       hasNilRead || names.has('cas') || names.has('cas-version')
         ? interpretCalls(recorded, this.#request)
         : { calls: recorded, silent: 0 };
-    const calls = this.#relax(interpreted);
+    const isUnusedCounter =
+      this.#hasCounters &&
+      this.#initial === null &&
+      recorded.every(({ invoke }) => invoke.f === 'read');
+    const calls = this.#relax(isUnusedCounter ? withZeroAsNil(interpreted) : interpreted);
     this.#ignoredReads += silent;
     if (this.#countsReads)
       recorded.forEach((call) => {
@@ -418,4 +425,9 @@ function partitionHistory(events: readonly HistoryEvent[], model: Model<unknown>
     return name;
   });
   return isWhole && parts.length > 1 ? pairCalls(events, () => undefined) : parts;
+}
+
+function isCounterHistory({ events }: History): boolean {
+  const inferred = inferModel(events, undefined);
+  return 'model' in inferred && inferred.model === 'counter';
 }

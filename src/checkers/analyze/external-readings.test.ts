@@ -494,6 +494,23 @@ test.each([
   },
 );
 
+describe('a counter without additions', () => {
+  const read = (...values: readonly (number | '')[]): string =>
+    csv('op,key,value', 'add,y,2', 'read,y,2', ...values.map((value) => `read,x,${value}`));
+  const counter = { model: 'counter' };
+  verdicts(
+    ['is 0', read(0), true],
+    ['is 0 or absent', read(0, '', 0), true, counter],
+    ['is not 2', read(0, 2), false],
+    [
+      'is not 0 if it starts at 5',
+      csv('op,key,value', 'add,y,2', 'read,y,7', 'read,x,0'),
+      false,
+      { ...counter, request: { initial: 5 } },
+    ],
+  );
+});
+
 describe('reads that fill both value and result', () => {
   /** Each step writes a value, which a read then returns in two cells. */
   const steps = (...all: readonly (readonly [written: number, value: number, result: number])[]) =>

@@ -49,7 +49,11 @@ const MODELS: Readonly<Record<string, (state: Json, key: string, n: number) => S
 };
 
 /** Every key is read first and after each update. With the fault `reset`, the keys do not start at their initial values. */
-function execute(rng: Random, model: string, fault: 'none' | 'stale' | 'reset'): Execution {
+function execute(
+  rng: Random,
+  model: string,
+  fault: 'none' | 'stale' | 'stale value' | 'reset',
+): Execution {
   const empty = { register: null, counter: 0, list: [] }[model];
   const hasInitial = model !== 'list' && (fault === 'reset' || rng.chance(1, 2));
   const initial = hasInitial ? rng.pick([500, { x: 500, y: 700 }]) : undefined;
@@ -64,8 +68,10 @@ function execute(rng: Random, model: string, fault: 'none' | 'stale' | 'reset'):
     steps.push((MODELS[model] as (typeof MODELS)[string])(state, key, n), read(key));
     stale.push([steps.at(-1) as Step, before]);
   }
-  const [step, result] = rng.pick(stale);
-  if (fault === 'stale') step.result = result;
+  const [step, result] = rng.pick(
+    stale.filter(([, before]) => fault !== 'stale value' || before !== null),
+  );
+  if (fault.startsWith('stale')) step.result = result;
   return { steps, initial };
 }
 
@@ -180,7 +186,8 @@ test.each(LAYOUTS)(
       // In transactions and in Jepsen's events, a read of nil need not contradict the initial value.
       const isStrict = model === 'counter' || (model === 'register' && !/events|trans/.test(kind));
       const mayReset = isStrict && rng.chance(1, 2);
-      const fault = mayReset ? 'reset' : 'stale';
+      // A read of nil in Jepsen's events may also lack its result.
+      const fault = mayReset ? 'reset' : kind === 'events' ? 'stale value' : 'stale';
       const { steps, initial } = execute(rng, model, isCorrupt ? fault : 'none');
       const write = SYNTAXES[rng.pick(syntaxes)] as (typeof SYNTAXES)[string];
       const text = write(

@@ -330,6 +330,8 @@ function mapToPairs({ items }: EdnMap): Value {
 function sortMembers(members: readonly Edn[]): readonly Edn[] {
   if (members.every((member) => typeof member === 'number'))
     return members.toSorted((a, b) => a - b);
+  // The built-in order of strings needs no call per comparison.
+  if (members.every((member) => typeof member === 'string')) return members.toSorted();
   const membersByText = members.map(
     (member) => [JSON.stringify(ednValue(member)), member] as const,
   );
