@@ -168,20 +168,22 @@ export function hasDistinctKeys<T>(
   return true;
 }
 
-/** Most maps are recorded in the order of their numeric keys, which proves them distinct without hashing. */
+/** Most maps are recorded in the order of their keys, which proves them distinct without hashing. */
 function hasAscendingKeys<T>(
   items: readonly T[],
   keyOf: (item: T, position: number) => Value,
 ): boolean {
-  for (let i = 0, previous = -Infinity; i < items.length; i++) {
+  let previous: number | string | undefined;
+  for (let i = 0; i < items.length; i++) {
     const key = keyOf(items[i] as T, i);
-    if (typeof key !== 'number' || !(key > previous && key < Infinity)) return false;
+    if (!isScalar(key)) return false;
+    if (previous !== undefined && (typeof key !== typeof previous || key <= previous)) return false;
     previous = key;
   }
   return true;
 }
 
-function isScalar(value: Value | undefined): boolean {
+function isScalar(value: Value | undefined): value is number | string {
   return typeof value === 'string' || Number.isFinite(value);
 }
 

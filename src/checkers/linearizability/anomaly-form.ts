@@ -5,6 +5,7 @@
 import type { Value } from '../../base/operation.ts';
 import type { History, HistoryEvent } from '../../history/event.ts';
 import { type Call, isFailed, isOk } from '../calls.ts';
+import { ValueIndex } from '../value-index.ts';
 import type { KeyTask } from './check-key.ts';
 import { type Conflict, isObservation } from './conflict.ts';
 import type { Evidence } from './evidence-parts.ts';
@@ -135,8 +136,8 @@ function precedes({ calls, kind, initial, hasAdd }: KeyTask, state: Value, call:
   const { f, value } = call.invoke;
   if (kind !== 'register') {
     const elements = f === 'append' || f === 'add' ? [value] : toElements(stateBefore(call));
-    const present = new Set(toElements(state).map((element) => JSON.stringify(element)));
-    return elements.some((element) => !present.has(JSON.stringify(element)));
+    const present = ValueIndex.of(toElements(state));
+    return elements.some((element) => !present.has(element));
   }
   const newer = stateShown(call);
   if (newer === undefined || equal(state, newer)) return false;

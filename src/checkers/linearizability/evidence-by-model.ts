@@ -1,6 +1,6 @@
 /** Finds a small counterexample for any data type by shrinking the history and checking it against the model. */
 import { plural } from '../../base/format.ts';
-import { type Call, isDefinite, valueId } from '../calls.ts';
+import { type Call, isDefinite } from '../calls.ts';
 import type { Model } from '../checker.ts';
 import { builtInModel } from '../models/models.ts';
 import type { Limits } from '../verdict.ts';
@@ -41,7 +41,7 @@ export function evidenceFromModel(
   const shrinkOptions = {
     kind,
     model,
-    always: kind === 'multi-register' ? [] : elements.map(valueId),
+    always: kind === 'multi-register' ? [] : elements,
     check: (candidate: readonly Call[]): SearchResult =>
       modelCheck?.check(candidate, limits) ?? checkByFrontier(candidate, model, limits),
   };

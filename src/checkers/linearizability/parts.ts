@@ -5,23 +5,27 @@
  */
 import type { Value } from '../../base/operation.ts';
 import { microOps } from '../models/multi-register.ts';
-import { type Call, type Id, isTake, valueId } from '../calls.ts';
+import { type Call, isTake } from '../calls.ts';
 import type { ObjectKind } from '../models/models.ts';
+import type { ValueIndex } from '../value-index.ts';
 
 /**
  * Returns the elements or registers that an operation accesses, or undefined if this kind of object cannot be
  * divided into such parts.
  */
-export function partsTouched(kind: ObjectKind | undefined, call: Call): Id[] | undefined {
+export function partsTouched(
+  kind: ObjectKind | undefined,
+  call: Call,
+): readonly Value[] | undefined {
   switch (kind) {
     case 'queue':
     case 'bag':
     case 'stack':
     case 'set':
     case 'list':
-      return accessedElements(call).map(valueId);
+      return accessedElements(call);
     case 'multi-register':
-      return txnMicroOps(call).map((microOp) => valueId(microOp[1]));
+      return txnMicroOps(call).map((microOp) => microOp[1] as Value);
     default:
       return undefined;
   }
@@ -31,10 +35,10 @@ export function partsTouched(kind: ObjectKind | undefined, call: Call): Id[] | u
 export function projectCall(
   kind: ObjectKind | undefined,
   call: Call,
-  parts: Pick<ReadonlySet<Id>, 'has'>,
+  parts: ValueIndex,
 ): Call | undefined {
   const { invoke, end } = call;
-  const isKept = (value: Value): boolean => parts.has(valueId(value));
+  const isKept = (value: Value): boolean => parts.has(value);
   if (kind === 'multi-register') {
     const projectTxn = (value: Value): Value =>
       (value as readonly Value[]).filter((microOp) =>

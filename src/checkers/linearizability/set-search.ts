@@ -8,13 +8,13 @@ import { firstWhere } from '../../base/first-where.ts';
 import { IntList, minusOnes } from '../../base/int-list.ts';
 import { indicesWhere, sortByKey } from '../../base/sort-indices.ts';
 import type { Value } from '../../base/operation.ts';
-import { type Call, NEVER, asIndeterminate, valueId } from '../calls.ts';
+import { type Call, NEVER, asIndeterminate } from '../calls.ts';
 import { asList } from '../models/append-list.ts';
 import { setModel } from '../models/set.ts';
 import { type SearchResult, findCulprit, notApplicable } from './conflict.ts';
 import { checkFrontier } from './frontier/check-frontier.ts';
 import { modelTask } from './frontier/model-task.ts';
-import { NONE } from '../value-index.ts';
+import { NONE, ValueIndex } from '../value-index.ts';
 import { projectCall } from './parts.ts';
 import { SetOperations } from './set-operations.ts';
 import { selectCalls } from './split.ts';
@@ -287,7 +287,7 @@ class SetSearch {
         this.#suspects.slice(Math.max(0, suspect - radius), suspect + radius + 1),
       );
       const values = [...kept].map((element) => ids.valueAt(element));
-      const parts = new Set(values.map(valueId));
+      const parts = ValueIndex.of(values);
       const rows = indicesWhere(invoked, (op) =>
         id[op] === NONE ? op >= firstRead : kept.has(id[op] as number),
       ).map((op) => row[op] as number);
@@ -295,7 +295,7 @@ class SetSearch {
         (call) =>
           projectCall('set', call.ret > furthest ? asIndeterminate(call) : call, parts) as Call,
       );
-      const model = setModel(initial.filter((element) => parts.has(valueId(element))));
+      const model = setModel(initial.filter((element) => parts.has(element)));
       const limits = { steps: MAX_STEPS + 20 * rows.length };
       const { result } = checkFrontier(modelTask(projection, model), { limits });
       if (result.type !== 'invalid') continue;

@@ -3,16 +3,8 @@
  * everything after the conflict, then drops parts of the object (`parts.ts`), and then weakens operations one by one.
  * Each step preserves linearizability, so a violation that remains is real.
  */
-import {
-  type Call,
-  type Id,
-  asIndeterminate,
-  isPut,
-  isIndeterminate,
-  toOp,
-  toOutcome,
-  valueId,
-} from '../calls.ts';
+import type { Value } from '../../base/operation.ts';
+import { type Call, asIndeterminate, isPut, isIndeterminate, toOp, toOutcome } from '../calls.ts';
 import type { Model } from '../checker.ts';
 import type { ObjectKind } from '../models/models.ts';
 import { ValueIndex } from '../value-index.ts';
@@ -26,7 +18,7 @@ export interface ModelShrinkOptions {
   readonly kind: ObjectKind | undefined;
   readonly model: Model<unknown>;
   /** The elements that the object contained initially, which shrinking never removes. */
-  readonly always: readonly Id[];
+  readonly always: readonly Value[];
   /** Checks a candidate history. It must report invalid only if the history really is not linearizable. */
   check(calls: readonly Call[]): SearchResult;
 }
@@ -51,7 +43,7 @@ export function shrinkByModel(
   // Restrict the history to the affected elements or registers before truncating it. An operation that is still open at
   // the truncation point reveals the elements that it accessed only through its later result.
   const parts =
-    conflict.elements?.map(valueId) ??
+    conflict.elements ??
     [...culprits].flatMap((row) => partsTouched(options.kind, calls[row] as Call) ?? []);
   // Restricting the elements of a set keeps every read, so a long history also loses its distant reads if possible.
   const isRelevant = options.kind === 'set' ? nearConflict(calls, culprits) : undefined;
@@ -110,7 +102,7 @@ class Shrinker {
   }
 
   /** Keeps only the given elements or registers, if the history then remains invalid. Returns whether it does. */
-  keepParts(parts: readonly Id[], isKept?: CallFilter): boolean {
+  keepParts(parts: readonly Value[], isKept?: CallFilter): boolean {
     const { kind, always } = this.#options;
     const hasParts = partsTouched(kind, this.#calls[0] as Call) !== undefined;
     return hasParts && this.#keep([...parts, ...always], isKept);
@@ -118,22 +110,23 @@ class Shrinker {
 
   /** Tries to drop elements or registers from the history, in chunks whose size halves each round. */
   dropParts(): void {
-    const { always } = this.#options;
-    let parts = [...this.#partsAccessed()];
+    const always = ValueIndex.of(this.#options.always);
+    let parts = this.#partsAccessed();
     for (let size = parts.length >> 1; size >= 1; size = size === 1 ? 0 : size >> 1)
       for (let at = 0; at < parts.length && this.#trials > 0;) {
-        const chunk = new Set(parts.slice(at, at + size));
-        const rest = parts.filter((part) => !chunk.has(part) || always.includes(part));
+        const rest = parts.filter((part, i) => i < at || i >= at + size || always.has(part));
         if (rest.length < parts.length && this.#keep(rest)) parts = rest;
         else at += size;
       }
   }
 
-  #partsAccessed(): Set<Id> {
-    return new Set(this.#calls.flatMap((call) => partsTouched(this.#options.kind, call) ?? []));
+  #partsAccessed(): Value[] {
+    return ValueIndex.of(
+      this.#calls.flatMap((call) => partsTouched(this.#options.kind, call) ?? []),
+    ).values();
   }
 
-  #keep(parts: readonly Id[], isKept: CallFilter = () => true): boolean {
+  #keep(parts: readonly Value[], isKept: CallFilter = () => true): boolean {
     const kept = ValueIndex.of(parts);
     return this.#accept((call) =>
       isKept(call) ? projectCall(this.#options.kind, call, kept) : undefined,

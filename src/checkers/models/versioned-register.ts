@@ -5,9 +5,9 @@
  */
 import type { Op, Value } from '../../base/operation.ts';
 import { itemsOf } from '../../history/written.ts';
-import { type Call, type Id, isFailed, isOk, valueId } from '../calls.ts';
+import { type Call, isFailed, isOk } from '../calls.ts';
 import type { Model } from '../checker.ts';
-import { isSameValue } from '../value-index.ts';
+import { ValueIndex, isSameValue } from '../value-index.ts';
 
 /**
  * The value, and the versions that the key may have, because an update need not report the one that it produced. A
@@ -45,7 +45,7 @@ export function versionedModel(
   const { versionOf, isReadOnly, neverRestarts } = lookAhead(calls, initial, isConsecutive);
   const update = (s: VersionedState, value: Value, mayBeZero: boolean): VersionedState => {
     const next = advance(s, value, mayBeZero);
-    const version = versionOf.get(valueId(value));
+    const version = versionOf(value);
     return (version === undefined ? undefined : withVersion(next, version)) ?? next;
   };
   return {
@@ -70,7 +70,7 @@ export function versionedModel(
         case 'read':
           if (result.type !== 'ok') return s;
           // If the version of this value was to be known already, another one rules out this state.
-          if (s.min < s.max && version !== undefined && versionOf.has(valueId(s.value)))
+          if (s.min < s.max && version !== undefined && versionOf(s.value) !== undefined)
             return undefined;
           return isSameValue(s.value, result.value) ? report(s) : undefined;
         case 'write':
@@ -113,11 +113,12 @@ function lookAhead(calls: readonly Call[], initial: Value, isConsecutive: boolea
     f === 'delete' ? null : f === 'write' ? value : ((value as readonly Value[])[1] ?? null);
   const values = updates.map(written).filter((value) => value !== null);
   const isFresh = calls.length > 0 && initial === null;
-  const isUnique = isFresh && new Set(values.map(valueId)).size === values.length;
+  const ids = ValueIndex.of(values);
+  const isUnique = isFresh && ids.size === values.length;
   const neverRestarts = calls.length > 0 && values.length === updates.length;
   const isExact =
     isFresh && isConsecutive && neverRestarts && updates.every(({ invoke }) => invoke.f !== 'cas');
-  const versionOf = new Map<Id, number>();
+  const versions = Array.from<number | undefined>({ length: ids.size });
   // The first response decides, so that a later one that contradicts it is the one that is blamed.
   for (const call of isUnique ? calls.filter(isOk).sort((x, y) => y.ret - x.ret) : []) {
     const value =
@@ -127,18 +128,19 @@ function lookAhead(calls: readonly Call[], initial: Value, isConsecutive: boolea
           ? written(call)
           : null;
     if (value !== null && typeof call.end?.result === 'number')
-      versionOf.set(valueId(value), call.end.result);
+      versions[ids.add(value)] = call.end.result;
   }
   const unplaced = new Set(
     updates.flatMap(({ invoke: { f, value } }) =>
       f === 'cas-version' ? [(value as readonly Value[])[0]] : [],
     ),
   );
-  if (neverRestarts) for (const version of versionOf.values()) unplaced.delete(version);
+  if (neverRestarts) for (const version of versions) unplaced.delete(version);
   const isReadOnly = ({ f, value }: Pick<Op, 'f' | 'value'>): boolean =>
     f === 'not' ||
     (f === 'read' && (isExact || isUnique)) ||
     (f === 'not-version' && (isExact || (isUnique && !unplaced.has(value))));
+  const versionOf = (value: Value): number | undefined => versions[ids.find(value)];
   return { versionOf, isReadOnly, neverRestarts };
 }
 

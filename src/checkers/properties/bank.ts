@@ -180,7 +180,8 @@ const describeBalances = oncePerHistory(({ header, all }): Decimals => {
   for (const call of all) {
     const balances =
       isSuccessfulRead(call) && hasBalances(call) ? entriesOf(call).map(balanceOf) : [];
-    for (const each of balances) if (Number(each.toPrecision(digits)) === each) amounts.add(each);
+    for (const each of balances)
+      if (!amounts.has(each) && Number(each.toPrecision(digits)) === each) amounts.add(each);
     magnitude = Math.max(
       magnitude,
       balances.reduce((sum, each) => sum + Math.abs(each), 0),
@@ -197,7 +198,9 @@ function checkRead(read: Call, expected: ExpectedAccounts, findings: Findings): 
   let isOverdrawn = false;
   for (let i = 0; i < entries.length; i++) {
     const balance = balanceOf(entries[i] as Value);
-    if (expected.index.has(accountOf(entries[i] as Value, i))) known++;
+    const account = accountOf(entries[i] as Value, i);
+    // Reads usually list the accounts in the same order, and comparing a name is faster than hashing it.
+    if (account === expected.accounts[i] || expected.index.has(account)) known++;
     sum += balance;
     isOverdrawn ||= balance < 0;
   }

@@ -21,8 +21,10 @@ export function splitRow(row: string, separator: string): string[] | undefined {
   let quoted = false;
   const separatorCode = separator.charCodeAt(0);
   for (let i = 0; i < row.length; i++) {
+    if (quoted) i = row.indexOf('"', i);
+    if (i === -1) return undefined;
     const c = row.charCodeAt(i);
-    if (c !== QUOTE && (quoted || c !== separatorCode)) continue;
+    if (c !== QUOTE && c !== separatorCode) continue;
     cell += row.slice(from, i);
     from = i + 1;
     if (c !== QUOTE) {

@@ -3,7 +3,7 @@
  * that order. Their conflicts therefore hold, but a linearization that violates it calls for the search in `client-order.ts`.
  */
 import { joinList } from '../../../base/format.ts';
-import { type Call, valueId } from '../../calls.ts';
+import type { Call } from '../../calls.ts';
 import type { Model } from '../../checker.ts';
 import { builtInModel } from '../../models/models.ts';
 import type { Limits } from '../../verdict.ts';
@@ -57,7 +57,7 @@ export function evidenceFromClientOrder(task: KeyTask, conflict: Conflict): Evid
     const limits = { steps: SHRINK_STEPS };
     return searchClientOrders({ ...task, calls: part, model: selectModel(task, part), limits });
   };
-  const always = Array.isArray(initial) && kind !== 'multi-register' ? initial.map(valueId) : [];
+  const always = Array.isArray(initial) && kind !== 'multi-register' ? initial : [];
   const shrunk =
     kind === 'register'
       ? shrink(calls, conflictRows(conflict), check, SHRINK_TRIALS)

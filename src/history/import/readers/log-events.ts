@@ -4,6 +4,8 @@
  * container name, and pairs such as `client=3 op=read value=5`.
  */
 import { type Edn, EdnError, EdnReader, ednValue } from '../../formats/edn.ts';
+import { recordLiteral } from '../../formats/long-lived.ts';
+import { intern } from '../../formats/recent-values.ts';
 import { JsonObjects } from './json-objects.ts';
 import { jsonRecord } from './json-events.ts';
 import { LogClock } from './log-clock.ts';
@@ -59,6 +61,8 @@ export class LogEvents {
   readonly #fields: NamedFields;
   readonly #objects: JsonObjects;
   readonly #clock = new LogClock();
+  /** The events share one copy of each type and operation name. */
+  readonly #words = new Map<string, string>();
   #line = 0;
   #events = 0;
   #firstLine = '';
@@ -83,6 +87,8 @@ export class LogEvents {
     if (record !== undefined) {
       const time = this.#clock.read(text);
       if (time !== undefined) record['time'] = time;
+      record['type'] = this.#words.getOrInsertComputed(record['type'] as string, intern);
+      record['f'] = this.#words.getOrInsertComputed(record['f'] as string, intern);
       this.#fields.logged(record, text, this.#line);
       return this.#afterEvent();
     }
@@ -166,13 +172,15 @@ export function logRecord(
   const errorReplacesValue =
     type !== 'invoke' && typeof value === 'string' && isTimeoutError(value);
   const error = errorReplacesValue ? value : rest.slice(reader.at).trim().replace(/^:/, '');
-  return {
-    process: /^\d+$/.test(process) ? Number(process) : process,
+  const record = recordLiteral(false, false)(
+    undefined,
+    /^\d+$/.test(process) ? Number(process) : process,
     type,
     f,
-    value: errorReplacesValue ? null : ednValue(value),
-    ...(error !== '' && { error }),
-  };
+    errorReplacesValue ? null : ednValue(value),
+  );
+  if (error !== '') record['error'] = error;
+  return record;
 }
 
 /** Parses the EDN value in a log line. A value that continues on the next line is treated as nil. */
