@@ -37,10 +37,14 @@ export function interpretCalls(
   return { calls: read, silent };
 }
 
-/** Replaces the results of 0 by nil. Only an `add` makes them equal on a key, but a counter starts at 0 without one. */
-export function withZeroAsNil(reads: readonly Call[]): readonly Call[] {
+/**
+ * Replaces the results 0 and nil by the initial value, which is one of them. Only an `add` makes them equal on a key,
+ * but they are also equal for a counter without one.
+ */
+export function equateZeroAndNil(reads: readonly Call[], initial: 0 | null): readonly Call[] {
+  const other = initial === null ? 0 : null;
   return reads.map((call) =>
-    call.end?.value === 0 ? { ...call, end: { ...call.end, value: null } } : call,
+    call.end?.value === other ? { ...call, end: { ...call.end, value: initial } } : call,
   );
 }
 

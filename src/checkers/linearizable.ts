@@ -40,7 +40,7 @@ import { containsAdd } from './columns.ts';
 import { guardModel } from './custom-code.ts';
 import { inferModel } from './infer-model.ts';
 import { type KeySummary, countKey, emptySummary, buildVerdict } from './key-summary.ts';
-import { type Interpretation, interpretCalls, withZeroAsNil } from './interpretation.ts';
+import { type Interpretation, equateZeroAndNil, interpretCalls } from './interpretation.ts';
 import type { Invalid, Limits, UnknownReason, Valid, Verdict } from './verdict.ts';
 import { Prefetcher } from './prefetch.ts';
 
@@ -252,11 +252,14 @@ class LinearizabilityCheck {
       hasNilRead || names.has('cas') || names.has('cas-version')
         ? interpretCalls(recorded, this.#request)
         : { calls: recorded, silent: 0 };
+    const initial = this.#initial;
     const isUnusedCounter =
       this.#hasCounters &&
-      this.#initial === null &&
+      (initial === null || initial === 0) &&
       recorded.every(({ invoke }) => invoke.f === 'read');
-    const calls = this.#relax(isUnusedCounter ? withZeroAsNil(interpreted) : interpreted);
+    const calls = this.#relax(
+      isUnusedCounter ? equateZeroAndNil(interpreted, initial) : interpreted,
+    );
     this.#ignoredReads += silent;
     if (this.#countsReads)
       recorded.forEach((call) => {

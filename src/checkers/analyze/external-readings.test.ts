@@ -501,7 +501,13 @@ describe('a counter without additions', () => {
   verdicts(
     ['is 0', read(0), true],
     ['is 0 or absent', read(0, '', 0), true, counter],
+    ['is absent if it starts at 0', read('', 0), true, { ...counter, request: { initial: 0 } }],
     ['is not 2', read(0, 2), false],
+    [
+      'may be 0 if other counters are also written',
+      csv('op,key,value', 'write,y,1', 'add,y,2', 'read,y,3', 'read,x,0'),
+      'unknown',
+    ],
     [
       'is not 0 if it starts at 5',
       csv('op,key,value', 'add,y,2', 'read,y,7', 'read,x,0'),

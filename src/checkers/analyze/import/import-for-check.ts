@@ -7,7 +7,7 @@ import { surveyEvents } from '../../../history/survey.ts';
 import { isMaelstromRun } from '../../../history/maelstrom-run.ts';
 import { requestedCheckers } from '../../check-names.ts';
 import type { CheckJob } from '../check-types.ts';
-import { mayStartAtZero } from '../initial-values.ts';
+import { mayStartAtZero, observesZero } from '../initial-values.ts';
 import {
   applyInitialValues,
   chooseNilRead,
@@ -54,7 +54,10 @@ export function importForCheck(read: ReadHistory, job: CheckJob, reading: Readin
   const nilRead = request.nilRead ?? chooseNilRead(history, operations.nilRead, reading);
   if (nilRead === 'any' && names.has('add')) history = withoutNilReads(history);
   const mayBeZero =
-    !isLiteral && initials === undefined && mayStartAtZero(read, { initial }) && !names.has('add');
+    !isLiteral &&
+    initials === undefined &&
+    mayStartAtZero(read, { initial }) &&
+    (!names.has('add') || (names.has('write') && readsZeroWithoutAdd(history)));
   const start = mayBeZero ? chooseZero(history, reading) : { history, initial };
   const notes = [...read.notes, ...operations.notes];
   return { ...start, initial: start.initial, initials, model, request, nilRead, split, notes };
@@ -139,4 +142,10 @@ function withoutNilReads(history: History): History {
     isNilRead(event) ? { ...event, type: 'fail' } : event,
   );
   return { ...history, events };
+}
+
+/** Returns whether a key that has no `add`, and therefore tells 0 from nil, returned 0. */
+function readsZeroWithoutAdd({ events }: History): boolean {
+  const counters = new Set(events.flatMap(({ f, key }) => (f === 'add' ? [key] : [])));
+  return events.some((event) => observesZero(event) && !counters.has(event.key));
 }
