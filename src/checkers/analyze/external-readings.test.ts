@@ -542,6 +542,59 @@ describe('reads that fill both value and result', () => {
     ['an unused value', steps([1, 2, 1], [2, 1, 2]), true],
   );
 
+  const table = (...lines: readonly string[]): string => csv('op,value,result', ...lines);
+  const sums = table('add,5,', 'add,7,', 'read,12,2');
+  const zeros = table('cas-version,"[0,10]",1', 'read,0,10');
+  verdicts(
+    ['a sum and its version', sums, 'unknown'],
+    ['a sum, with the field named', sums, true, byValue],
+    ['a sum beside an amount', table('add,1,', 'add,1,', 'read,1,2'), true],
+    ['a list and its version', table('append,5,', 'append,7,', 'read,"[5,7]",2'), 'unknown'],
+    ['a list beside an element', table('append,5,', 'append,7,', 'read,7,"[5,7]"'), true],
+    ['a list that lacks an element', table('append,5,', 'append,7,', 'read,7,[7]'), false],
+    ['a written list and its version', table('write,"[5,6]",', 'read,"[5,6]",1'), true],
+    [
+      'the initial value and its version',
+      table('read,7,1', 'write,8,'),
+      'unknown',
+      { request: { initial: 7 } },
+    ],
+    [
+      'the version of a deleted key',
+      table('write,1,', 'read,1,1', 'delete,,', 'read,,2'),
+      'unknown',
+    ],
+    [
+      'an expectation without a result',
+      table('write,1,', 'read,1,1', 'write,2,', 'read,2,'),
+      'unknown',
+    ],
+    [
+      'a placeholder for an absent key',
+      csv('op,value,result,error', 'read,-1,0,not found', 'write,10,,', 'read,10,1,'),
+      true,
+    ],
+    ['an unused value beside cas-version', zeros, 'unknown'],
+    ['the same, with result named', zeros, true, { assumptions: { 'read:response': 'result' } }],
+  );
+
+  test('a joined file without writes has both readings', async () => {
+    const parts = ['0,write,10,,1,2', '1,read,10,1,3,4'].map((row, i) => {
+      const path = join(dir, `responses-${i}.csv`);
+      writeFileSync(path, `client,op,value,result,start,end\n${row}\n`);
+      return path;
+    });
+    const { verdict } = await checkJob({ path: parts[0] as string, parts, request: {} });
+    expect(verdict).toMatchObject({ valid: 'unknown', reason: 'ambiguous' });
+  });
+
+  test('a status word in the result keeps an anomaly on the fast path', async () => {
+    const path = join(dir, 'status-words.csv');
+    writeFileSync(path, table('write,10,ok', 'write,20,ok', 'read,10,ok'));
+    const { verdict, declined } = await checkJob({ path, request: {} });
+    expect([verdict.valid, declined]).toEqual([false, undefined]);
+  });
+
   test.each([
     ['result', steps([5, 0, 5], [0, 0, 0], [6, 0, 6], [7, 0, 99]), 99],
     ['value', steps([2, 2, 1], [30, 30, 2], [40, 99, 3]), 99],

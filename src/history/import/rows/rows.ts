@@ -250,17 +250,18 @@ export class Rows {
     this.#conventions.observe(record, row, hasResult || isAbsent);
   }
 
-  #observeResult(end: Json, { byField, columns, names }: SourceRow): void {
+  #observeResult(end: Json, { byField, columns, names, isAbsent }: SourceRow): void {
     const { value, result } = byField;
-    if (result === null || end['type'] !== 'ok' || !isRead(end['f'])) return;
-    if ('result' in this.#map || columns.value === undefined) return;
+    if (columns.result === undefined || end['type'] !== 'ok' || !isRead(end['f'])) return;
+    if ('result' in this.#map || columns.value === undefined || (value ?? result) === null) return;
+    if (result !== null && isOutcome(result, value)) return;
     // A field of the request never holds what a read returned.
     if (sideOf(names[columns.value] ?? '') === 'input') return;
     const mayBeVersion = typeof result === 'number' && columns.version === undefined;
     this.#conventions.responses.observe({
       end,
       result,
-      value: value === '' ? null : value,
+      value: isAbsent || value === '' ? null : value,
       mayBeVersion,
     });
   }
