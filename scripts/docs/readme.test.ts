@@ -12,12 +12,12 @@ test('the test file is that of the example (npm run docs copies it)', () => {
 
 test('the figures on speed are those of the performance page', () => {
   const million = readFigures('registers, 5,000 keys, EDN');
-  const billion = readFigures('1 billion');
+  const large = readFigures('100 million');
   const store = readFigures('hermes');
   const figures = [
     `${Number(million['Elapsed seconds']).toFixed(1)} seconds`,
-    billion['Elapsed']?.replace('min', 'minutes'),
-    billion['Memory'],
+    large['Elapsed']?.replace('min', 'minutes'),
+    large['Memory'],
     `${store['GET/s']} reads`,
     `${readFigures('SET/s')['Hermes']} durable`,
   ];
