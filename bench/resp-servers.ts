@@ -13,7 +13,8 @@ import { freePorts } from '../src/cluster/ports.ts';
 export const HOST = '127.0.0.1';
 const ENTRY = 'dist/src/kv/server/main.js';
 const REPLICAS = 3;
-const START_TIMEOUT_MS = 20_000;
+/** This limit only ends a hang. A replica listens after it has read its log, which `large-store.ts` makes long. */
+const START_TIMEOUT_MS = 120_000;
 /** The time that replicas get to connect to each other and obtain their leases. */
 const SETTLE_MS = 1500;
 
