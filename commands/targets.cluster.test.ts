@@ -50,7 +50,8 @@ const selected = selectVariants(targets, ({ name }) => !SLOW_TARGETS.includes(na
 test.for(selected)('$name', async ({ name, path, version }, { skip }) => {
   skip(path === null, `${name} is not installed`);
   const results = await hermes<Results>(`fuzz --target ${name} --seed 1 ${RUNS[name]}`);
-  expect(results, JSON.stringify(results.errors)).toMatchObject({ valid: true, left: [] });
+  const cause = JSON.stringify([results.reason, results.why, results.errors, results.faults]);
+  expect(results, cause).toMatchObject({ valid: true, left: [] });
   expect(results.build).toMatchObject({ path, version });
   expect(results.faults.every(({ bitten }) => bitten)).toBe(true);
 });
