@@ -38,8 +38,8 @@ export function interpretCalls(
 }
 
 /**
- * Replaces the results 0 and nil by the initial value, which is one of them. Only an `add` makes them equal on a key,
- * but they are also equal for a counter without one.
+ * Makes every read of 0 or nil return `initial`. The register model equates the two values only on a key that has an
+ * `add`, so a counter that is only read needs this conversion.
  */
 export function equateZeroAndNil(reads: readonly Call[], initial: 0 | null): readonly Call[] {
   const other = initial === null ? 0 : null;

@@ -154,7 +154,8 @@ class LinearizabilityCheck {
       (this.#model.partition !== undefined || request.independent !== true)
         ? partitionHistory(history.events, this.#model)
         : callsByKey(history.events);
-    this.#hasCounters = model === undefined ? isCounterHistory(history) : model === 'counter';
+    this.#hasCounters =
+      model === undefined ? isCounterHistory(history, this.#parts) : model === 'counter';
     this.#crashesNs = listTotalCrashes(history);
     this.#prefetcher = new Prefetcher(history.events);
     this.#countsReads = request.nilRead === 'any' && this.#parts.some((part) => part.hasNilRead);
@@ -430,7 +431,9 @@ function partitionHistory(events: readonly HistoryEvent[], model: Model<unknown>
   return isWhole && parts.length > 1 ? pairCalls(events, () => undefined) : parts;
 }
 
-function isCounterHistory({ events }: History): boolean {
+function isCounterHistory({ events }: History, parts: readonly KeyCalls[]): boolean {
+  // The names are already known, whereas the inference needs another pass over the events.
+  if (parts[0]?.names.has('add') !== true) return false;
   const inferred = inferModel(events, undefined);
   return 'model' in inferred && inferred.model === 'counter';
 }

@@ -144,7 +144,7 @@ function withoutNilReads(history: History): History {
   return { ...history, events };
 }
 
-/** Returns whether a key that has no `add`, and therefore tells 0 from nil, returned 0. */
+/** Returns whether 0 was observed on a key without an `add`. On such a key, 0 and nil are different values. */
 function readsZeroWithoutAdd({ events }: History): boolean {
   const counters = new Set(events.flatMap(({ f, key }) => (f === 'add' ? [key] : [])));
   return events.some((event) => observesZero(event) && !counters.has(event.key));

@@ -24,7 +24,7 @@ const CUMULATIVE_UPDATES: ReadonlySet<string> = new Set(['add', 'append', 'getap
 export class ReadResponses {
   readonly #reads: Read[] = [];
   #hasDifference = false;
-  /** Whether some read has a value cell beside the result that is its response so far. */
+  /** Whether some read fills `value`, although its response has been taken from `result`. */
   hasValues = false;
 
   observe(read: Read): void {
